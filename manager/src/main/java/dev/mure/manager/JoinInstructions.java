@@ -16,16 +16,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the first manager of a new cluster tells who started it: how others join. The tokens are shown on a terminal only; what is
- * written elsewhere ends in a log that others read.
+ * The instructions for joining a new cluster, which its first manager prints. Tokens are shown only on a terminal,
+ * because other output ends up in logs that other users can read.
  *
- * @param address HOST:PORT at which others reach it
- * @param alone nobody on another machine does
- * @param client the command line that finds this manager, as {@code mure}
+ * @param address the HOST:PORT at which other nodes reach the manager
+ * @param loopbackOnly true if the manager is unreachable from other hosts
+ * @param cliCommand the {@code mure} invocation that connects to this manager
  */
 record JoinInstructions(String address, boolean alone, String client, String nodeId) {
 
-    /** Where the installed service has its socket. */
+    /** The socket path of the packaged service. */
     private static final Path SERVICE = Path.of("/run/mure/mure.sock");
 
     static JoinInstructions of(ManagerOptions options, String nodeId) {
@@ -44,7 +44,7 @@ record JoinInstructions(String address, boolean alone, String client, String nod
         out.flush();
     }
 
-    /** With the unlock key if there is one to show. */
+    /** Returns the unlock instructions, including the key if it may be shown. */
     String unlocking(Optional<UnlockKey> key) {
         return key.isPresent()
                 ? """
@@ -64,7 +64,7 @@ record JoinInstructions(String address, boolean alone, String client, String nod
                         """.formatted(client);
     }
 
-    /** With tokens if there are any to show. */
+    /** Returns the join instructions, including the tokens if they may be shown. */
     String text(Optional<ClusterTrust> trust) {
         String begun = "Swarm initialized: current node (%s) is now a manager.\n\n".formatted(nodeId);
         String reach = alone

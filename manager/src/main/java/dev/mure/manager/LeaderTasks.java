@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets going what runs while this manager leads, ends it with the term, and wakes the requests that wait for a leader. Called on the
- * listener's one thread.
+ * Starts the leader loop and the leader tasks when a term opens, stops them when it closes, and wakes requests that
+ * wait for a leader. Called on the single listener thread.
  */
 final class LeaderTasks implements LeadershipListener {
 
@@ -43,10 +43,10 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration FIRST_DECISION = Duration.ofSeconds(10);
     private static final Duration WATCH_PERIOD = Duration.ofMillis(500);
     private static final Duration SETTLEMENT_PERIOD = Duration.ofSeconds(2);
-    /** An update waits for each of its stops. Most looks find none. */
+    /** Short, because an update waits for each of its held stops. Most polls find none. */
     private static final Duration RELEASE_PERIOD = Duration.ofMillis(50);
     private static final Duration STACK_PERIOD = Duration.ofMillis(100);
-    /** A manager this long silent does not serve its agents either. */
+    /** A manager that has been unresponsive for this long is not serving its agents either. */
     private static final Duration SILENCE = Duration.ofSeconds(2);
 
     private final RaftMember member;
@@ -58,14 +58,14 @@ final class LeaderTasks implements LeadershipListener {
     private final DataKeys keys;
     private final LeaderChangeSignal news;
     private final RouteAcks routes;
-    /** Of the open term. */
+    /** The tasks of the open term. */
     private List<LeaderTask> duties = List.of();
 
     /**
-     * The duties of a manager.
+     * Creates the leader tasks of a manager.
      *
-     * @param watched looks at what goes into the log of a term
-     * @param routes what nodes confirm
+     * @param logDecorator wraps each term's log to observe its proposals
+     * @param routeAcks the routes that nodes have acknowledged
      */
     LeaderTasks(RaftMember member, TermDecisions leadership, IdSource ids, NewCluster newCluster,
             UnaryOperator<BatchLog> watched, DataKeys keys, LeaderChangeSignal news, RouteAcks routes) {
@@ -114,7 +114,7 @@ final class LeaderTasks implements LeadershipListener {
         news.tell();
     }
 
-    /** The leader of a fresh cluster writes its first objects; every later one has nothing to write. */
+    /** Writes the initial objects of a new cluster, and records a forced recovery. A no-op for every later leader. */
     private void makeCluster() {
         try {
             newCluster.complete(keys, leadership, FIRST_DECISION);

@@ -130,7 +130,7 @@ final class ManagerCommand implements Callable<Integer> {
         Path directory = dataDir.orElseGet(DataDirectory::defaultPath);
         LastStart last = LastStart.in(directory);
         String node = name.or(last::name).orElseGet(HostName::ofThisMachine);
-        // Before the first logger is made: its pattern has it.
+        // Must be set before the first logger is created, because the log pattern includes it.
         System.setProperty("mure.node", node);
         LastStart told = told(last.at(RaftIdentity.addressIn(directory).flatMap(NodeAddress::parse)));
         ManagerOptions options = new ManagerOptions(
@@ -156,7 +156,7 @@ final class ManagerCommand implements Callable<Integer> {
         return new ManagerProcess(options, told).run();
     }
 
-    /** What this command line says, and else what the last one did. */
+    /** Merges this command line's options with those of the last start, which serve as defaults. */
     private LastStart told(LastStart last) throws UsageException {
         Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
         boolean moves = host.isPresent() && !host.equals(last.advertise());

@@ -27,25 +27,27 @@ public final class ManagerMain {
 
     private ManagerMain() {}
 
-    /** Runs until the process is told to stop. */
+    /** Runs the manager until the process is asked to stop. */
     public static void main(String[] args) {
         FatalErrors.endTheProcess();
         logOneWay();
         DeserializationFilter.everywhere();
-        // The JDK has fast code for this curve, and the signatures use it too.
+        // The JDK has an optimized implementation of this curve, which the signatures also use.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
-        // A resumed session would skip the look at the certificate, and with it the news that a node was removed.
+        // A resumed TLS session would skip the certificate check, and so miss that a node was removed.
         System.setProperty("jdk.tls.server.newSessionTicketCount", "0");
         System.exit(execute(args));
     }
 
-    /** Some libraries log by the JDK's own logger. */
+    /** Routes java.util.logging, which some libraries use, to SLF4J. */
     private static void logOneWay() {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
     }
 
-    /** Its flags, commands and exit codes. The command line client makes completion and manual of them. */
+    /**
+     * Returns the flags, subcommands and exit codes. The CLI also generates shell completion and the manual from them.
+     */
     public static CommandLine commandLine() {
         CommandLine command = new CommandLine(new ManagerCommand());
         command.addSubcommand(new RecoverCommand(System.out));

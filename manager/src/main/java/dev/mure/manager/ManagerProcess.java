@@ -66,15 +66,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One manager from start to end: claims its directory, joins or makes its cluster, opens the doors, and waits for its end. */
+/**
+ * The lifecycle of a manager process: locks the data directory, joins or creates the cluster, starts the servers, and
+ * waits for shutdown.
+ */
 final class ManagerProcess {
 
     private static final Logger log = LoggerFactory.getLogger(ManagerProcess.class);
 
     private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
-    /** A leave that is under way needs the next leader, which may take a while on a busy machine. */
+    /** A leave in progress needs the next leader, whose election may take a while on a busy host. */
     private static final Duration DEPARTURE = Duration.ofSeconds(15);
-    /** Two files of the log. */
+    /** Space for two log segments. */
     private static final long MIN_FREE_BYTES = 16 << 20;
     private static final Duration ADMISSION = Duration.ofSeconds(60);
     private static final Duration ASK_AGAIN = Duration.ofMillis(100);
@@ -82,15 +85,15 @@ final class ManagerProcess {
     private final ManagerOptions options;
     private final LastStart told;
     private final SecureRandom random = new SecureRandom();
-    /** The manager that a stop has to stop first. */
+    /** The running manager, which the shutdown hook has to stop first. */
     private final AtomicReference<Optional<ManagerServer>> running = new AtomicReference<>(Optional.empty());
-    /** What the process ends with, as whoever ends it first says. */
+    /** The exit code of the process; the first one set wins. */
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
 
     /**
-     * A manager that is to run.
+     * Creates the process without starting it.
      *
-     * @param told what its directory shall remember of how it was told to be found
+     * @param lastStart the name and addresses to store in the data directory for the next start
      */
     ManagerProcess(ManagerOptions options, LastStart told) {
         this.options = options;
@@ -98,7 +101,7 @@ final class ManagerProcess {
     }
 
     /**
-     * Runs until the process is told to stop, which never returns, or until this manager can't go on.
+     * Runs the manager. Returns only if the manager cannot continue; a requested shutdown halts the JVM instead.
      *
      * @return the exit code of the process
      */
@@ -118,14 +121,14 @@ final class ManagerProcess {
             throw new StartupException(
                     "another manager runs on " + directory.path() + ": stop it or use another --data-dir");
         }
-        // Of one that was killed. Commands would ask there, wherever this one listens.
+        // Delete the stale socket of a killed manager. The CLI would try it even if this manager listens elsewhere.
         Files.deleteIfExists(directory.resolve(ManagerSocket.NAME));
         StandbyFile standby = new StandbyFile(directory);
         if (new CredentialFile(directory).read().isEmpty()) {
-            // The node has left the cluster in which it stood by.
+            // The node has left the cluster in which it was a standby.
             standby.delete();
         }
-        // Who stands by listens only when it is called.
+        // A standby does not listen until it is promoted.
         if (!fresh && !options.standby() && !standby.read().demoted()) {
             ListeningPorts.requireFree(options);
         }
@@ -133,7 +136,7 @@ final class ManagerProcess {
         return run(directory);
     }
 
-    /** All certificates of a new cluster are dated by this clock. */
+    /** Checks the clock before creating a cluster, because all of its certificates are dated by this clock. */
     private void requirePossibleTime() throws StartupException {
         Optional<String> objection = options.init() && !RaftIdentity.isIn(options.dataDir())
                 ? BuildTime.objectionTo(Instant.now())
@@ -183,9 +186,9 @@ final class ManagerProcess {
     /**
      * Runs as a manager.
      *
-     * @param promoted credentials of a node that was just made a manager; it joins whatever the process was started with
-     * @param managers of the cluster, as far as they are known, HOST:PORT
-     * @return the exit code; empty if the node was made a worker
+     * @param promoted the credentials of a node that was just promoted; it joins regardless of the startup options
+     * @param managers HOST:PORT of the cluster's known managers
+     * @return the exit code; empty if the node was demoted to a worker
      */
     private OptionalInt manage(DataDirectory directory, String nodeId, Optional<RaftIdentity> known,
             Optional<Credentials> promoted, List<String> managers)
@@ -221,7 +224,8 @@ final class ManagerProcess {
             forgetFailedJoin(directory);
             throw manager.disowned().isDone() ? disowned(manager) : alone ? unfound(e) : e;
         }
-        // Not at the promotion: a start that ends before this line has to find the way here again.
+        // Not done at promotion: if the process exits before this line, the next start needs the file to resume the
+        // join.
         new StandbyFile(directory).delete();
         told.write(directory);
         ReadyNotifier.tell();
@@ -243,7 +247,9 @@ final class ManagerProcess {
         return member.isVoter(member.peerId());
     }
 
-    /** It is alone, so whom it did not find is itself. */
+    /**
+     * Adds advice for a sole manager: the manager that it failed to reach is itself, so its address may have changed.
+     */
     private StartupException unfound(StartupException failure) {
         return new StartupException(Statuses.line(failure) + "; if this machine has another address than "
                 + options.advertise()
@@ -251,7 +257,10 @@ final class ManagerProcess {
                 + " HOST'", failure.exitCode());
     }
 
-    /** Nobody knows a member that was never admitted. The next start shall join as the first one did, wherever it is told to. */
+    /**
+     * Discards the identity of a member that was never admitted. No other member has recorded it, so the next start
+     * joins from scratch, with whatever options it is given.
+     */
     private void forgetFailedJoin(DataDirectory directory) throws RaftStartException, IOException {
         RaftSettings settings = settings(directory);
         Optional<RaftIdentity> known = RaftIdentity.load(settings);
@@ -267,7 +276,7 @@ final class ManagerProcess {
                 .withSnapshots(SnapshotPolicy.ofEntries(options.snapshotEntries()));
     }
 
-    /** A log that can't grow would end this manager at its first write. */
+    /** Fails early, because a log that cannot grow would terminate this manager at its first write. */
     private static void requireSpace(DataDirectory directory) throws StartupException, IOException {
         long free = Files.getFileStore(directory.path()).getUsableSpace();
         if (free < MIN_FREE_BYTES) {
@@ -294,7 +303,10 @@ final class ManagerProcess {
                 UUID.fromString(cluster.getRaftGroupId()), self.nodeId());
     }
 
-    /** Has this manager listed with its addresses, and admitted if it is new. Returns when that is applied here. */
+    /**
+     * Registers this manager's addresses with the cluster, and gets it admitted if it is new. Returns when that is
+     * applied locally.
+     */
     private void announce(RaftMember member, ManagerChannels channels, List<String> managers, DataKeys keys,
             String nodeId) throws StartupException, InterruptedException {
         AdmitManagerRequest request = AdmitManagerRequest.newBuilder()
@@ -309,12 +321,13 @@ final class ManagerProcess {
                         .setFeatureLevel(FeatureLevel.OWN))
                 .build();
         boolean voter = isVoter(member);
-        // Who is in the cluster knows the leader. Who is not asks somebody who is first: its own door would wait for a leader.
+        // A voter can find the leader itself. A non-voter tries the other managers first, because its own server would
+        // wait for a leader.
         List<String> askable = new ArrayList<>(managers);
         askable.add(voter ? 0 : askable.size(), options.grpcAddress());
         Reregistration.Announcement announcement =
                 () -> new JoinableCluster(channels, askable).admit(request, keys, ADMISSION, member.died());
-        // Who is alone asks itself, at its address: it may not have that any more.
+        // A sole voter always calls itself at its advertised address, because the host may no longer have that address.
         if (voter && member.voters().size() > 1 && RaftMembership.listed(member.feed().current(), request)) {
             Reregistration.whenNeeded(member, request, announcement);
         } else {
@@ -323,10 +336,11 @@ final class ManagerProcess {
     }
 
     /**
-     * Waits until this manager can't go on, or shall not. One that has lost its vote hears that first, and then why.
+     * Waits until this manager fails, leaves or is removed. A manager that loses its vote learns of the loss first, and
+     * of the reason later.
      *
-     * @return the exit code; empty if the node was made a worker
-     * @throws StartupException if the cluster does not know this manager by its key
+     * @return the exit code; empty if the node was demoted to a worker
+     * @throws StartupException if the cluster has not recorded this manager's key
      */
     private OptionalInt untilItsEnd(RaftMember member, ManagerServer manager, ManagerChannels channels, List<String> managers,
             DataDirectory directory) throws StartupException, IOException, InterruptedException {
@@ -358,7 +372,10 @@ final class ManagerProcess {
         return OptionalInt.of(exitCode.join());
     }
 
-    /** Whether a manager without a vote was made a worker; if not, it was removed, or leaves. Returns when that is known. */
+    /**
+     * True if a manager that lost its vote was demoted; false if it was removed or is leaving. Blocks until the reason
+     * is known.
+     */
     private static boolean wasDemoted(ManagerServer manager, ManagerChannels channels, List<String> others)
             throws InterruptedException {
         Deadline end = Deadline.in(DEPARTURE);
@@ -380,10 +397,10 @@ final class ManagerProcess {
         return false;
     }
 
-    /** What this node is for the other managers. */
+    /** This node's status according to the other managers. */
     private enum Standing {
         WORKER,
-        /** Has yet to join: anew, if it was demoted and promoted before it asked. */
+        /** Has yet to join as a manager, or to rejoin if it was demoted and promoted again before this query. */
         PROMOTED, NOBODY, UNKNOWN
     }
 
@@ -406,7 +423,7 @@ final class ManagerProcess {
         return answer.getManagerAwaited() ? Standing.PROMOTED : Standing.UNKNOWN;
     }
 
-    /** The other managers, as far as they are known. */
+    /** Returns the addresses of the other known managers. */
     private List<String> others(RaftMember member, List<String> managers) {
         Set<String> others = new LinkedHashSet<>(DesiredMembership.managers(member.feed().current()));
         others.addAll(managers);
@@ -421,7 +438,7 @@ final class ManagerProcess {
         standBy(directory, member.identity(), others);
     }
 
-    /** The directory is a worker's from now on; what the manager held is kept beside. */
+    /** Turns the data directory into a worker's, and archives the manager's data. */
     private void standBy(DataDirectory directory, RaftIdentity identity, List<String> managers) throws IOException {
         new StandbyFile(directory).write(new StandbyFile.Note(managers, true));
         log.info("This node was made a worker; what its manager held is kept in {}", retire(directory, identity));
@@ -450,7 +467,10 @@ final class ManagerProcess {
         return 0;
     }
 
-    /** A planned stop ends with 0, where the JVM would say that a signal ended it; a start that failed does not. */
+    /**
+     * The shutdown hook. A requested stop exits with 0 instead of the JVM's code for a signal; a failed start keeps its
+     * own code.
+     */
     private void stop() {
         exitCode.complete(0);
         try {
@@ -464,7 +484,10 @@ final class ManagerProcess {
         halt(exitCode.join());
     }
 
-    /** Ends without another look at anything. A service can go on where root ran a manager by hand. */
+    /**
+     * Halts the JVM immediately. First returns the files to the directory's owner, so that the service can take over
+     * after root ran a manager by hand.
+     */
     private void halt(int code) {
         try {
             DataDirectory.open(options.dataDir()).leaveToOwner();

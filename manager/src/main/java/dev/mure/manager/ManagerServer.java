@@ -103,23 +103,23 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The parts of a manager around its Raft member, put together: leader, APIs, dispatcher, doors. */
+/** Wires the components of a manager around its Raft member: leader tasks, APIs, dispatcher and servers. */
 final class ManagerServer {
 
     private static final Logger log = LoggerFactory.getLogger(ManagerServer.class);
 
-    /** How long a request waits for a leader: several elections. */
+    /** Maximum time that a request waits for a leader: enough for several elections. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Duration HAND_OVER = Duration.ofSeconds(2);
     private static final Duration SUCCESSOR_BEGINS = Duration.ofSeconds(1);
     private static final Duration LAST_COMMITS = Duration.ofMillis(500);
-    /** In which the answer to the client that made this manager leave gets out. */
+    /** Time for the response to reach the client that asked this manager to leave. */
     private static final Duration LAST_ANSWER = Duration.ofMillis(300);
     private static final Duration LAST_CALLS = Duration.ofSeconds(1);
 
     private final RaftMember member;
     private final ManagerChannels channels;
-    /** On which this manager shows no certificate. */
+    /** Channels without a client certificate. */
     private final ManagerChannels unshown;
     private final Supplier<List<String>> others;
     private final TermDecisions leadership = new TermDecisions();
@@ -141,7 +141,9 @@ final class ManagerServer {
     private volatile boolean stopping;
     private final Thread renewing = Thread.ofVirtual().name("certificate-renewal").unstarted(this::renew);
 
-    /** @param others HOST:PORT of the other managers, as far as they are known */
+    /**
+     * @param otherManagers supplies HOST:PORT of the other known managers
+     */
     ManagerServer(ManagerOptions options, DataDirectory directory, NodeTls tls, DataKeys keys, RaftMember member,
             ManagerChannels channels, Supplier<List<String>> others, SecureRandom random) throws IOException {
         this.member = member;
@@ -235,7 +237,11 @@ final class ManagerServer {
         measure(metrics);
     }
 
-    /** Its own door does not take a certificate that is not good now, nor do those of others that have none yet. */
+    /**
+     * Requests a certificate from the other managers in order, without presenting one. This manager's own server is
+     * unusable while its certificate is not valid, as are the servers of other managers that have no valid certificate
+     * yet.
+     */
     private CertificateEnroller.Signed byAnotherManager(String nodeId, byte[] request) throws IOException {
         String why = "no other manager is known";
         for (String manager : others.get()) {
@@ -250,7 +256,10 @@ final class ManagerServer {
         throw new IOException(why);
     }
 
-    /** Completed, with the reason, when the cluster gives this manager no other certificate for the one that is not good now. */
+    /**
+     * Returns a future that completes with the reason when the cluster rejects a replacement for this manager's invalid
+     * certificate.
+     */
     CompletableFuture<String> disowned() {
         return renewal.disowned();
     }
@@ -297,9 +306,9 @@ final class ManagerServer {
     }
 
     /**
-     * Ends everything in an order that leaves nobody waiting: leadership is handed over first, while the doors still pass requests on to
-     * the next leader; then the doors close, once they have answered what is under way; then the work ends, then Raft. Who calls it a
-     * second time waits until that is done.
+     * Shuts down in an order that leaves no caller waiting. Leadership is transferred first, while the servers still
+     * forward requests to the next leader. Then the servers stop after completing the requests in flight, then the
+     * background work, and Raft last. A concurrent call blocks until the shutdown is complete.
      */
     synchronized void stop() throws InterruptedException {
         if (stopping) {
@@ -338,7 +347,10 @@ final class ManagerServer {
         }
     }
 
-    /** Until the next leader has decided something: its first commit may need this manager's vote, and ending takes the processor from it. */
+    /**
+     * Waits until the next leader has committed a decision: its first commit may need this manager's vote, and shutting
+     * down competes with it for CPU.
+     */
     private void awaitSuccessor(long decided) throws InterruptedException {
         try {
             var _ = member.feed().awaitIndex(decided + 1, SUCCESSOR_BEGINS);
@@ -347,17 +359,17 @@ final class ManagerServer {
         }
     }
 
-    /** Completed when this manager has left its cluster, so that the process should end. */
+    /** Returns a future that completes when this manager has left its cluster and the process should exit. */
     CompletableFuture<Void> departed() {
         return departed;
     }
 
-    /** Whether somebody asked it to leave, by this process, so that it may be about to. */
+    /** True if this process has received a request to leave, so the manager may be about to leave. */
     boolean isLeaving() {
         return leaving;
     }
 
-    /** Out of the cluster. */
+    /** This manager's side of leaving the cluster. */
     private final class WayOut implements LeaveActions {
 
         @Override
@@ -390,7 +402,7 @@ final class ManagerServer {
         grpc.healthy(known && obstacle().isEmpty());
     }
 
-    /** Why this manager can't serve. */
+    /** Returns the reason why this manager cannot serve; empty if it is ready. */
     private Optional<String> obstacle() {
         return new Readiness(stopping, member.isVoter(member.peerId()), pulse.lost(), pulse.leaderlessSince(),
                 member.commitIndex() - member.feed().logIndex()).obstacle();

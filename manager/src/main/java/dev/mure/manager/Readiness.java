@@ -4,21 +4,24 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What decides whether a manager can serve.
+ * The inputs that determine whether a manager is ready to serve.
  *
- * @param stopping it was told to stop
- * @param voter it is a member of its cluster
- * @param lost that too few managers answer, in words
- * @param leaderlessSince wall time since when no leader is known
- * @param behind committed log entries that are not applied yet
+ * @param stopping true if the manager was asked to stop
+ * @param voter true if the manager is a voting member of its cluster
+ * @param quorumLost the message, if too few managers respond
+ * @param leaderlessSince the wall-clock time since which no leader is known
+ * @param applyLag the number of committed log entries that are not applied yet
  */
 record Readiness(boolean stopping, boolean voter, Optional<String> lost, Optional<Instant> leaderlessSince,
         long behind) {
 
-    /** So much is applied in a moment; who has more to do has just come, or come back. */
+    /** This many entries are applied almost instantly. A manager with a larger lag has just joined or returned. */
     static final long MOST_BEHIND = 1_000;
 
-    /** Why it can't serve, in one line; empty if it can. What is to be done first comes first. */
+    /**
+     * Returns a one-line reason why the manager cannot serve; empty if it can. The problem to fix first takes
+     * precedence.
+     */
     Optional<String> obstacle() {
         if (stopping) {
             return Optional.of("this manager is stopping");

@@ -32,7 +32,10 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code mure manager recover}: what a manager's directory holds, and a new cluster out of it. */
+/**
+ * {@code mure manager recover}: shows the Raft state in a manager's data directory, and optionally forces a new cluster
+ * from it.
+ */
 @Command(name = "recover", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
         description = {"Shows how much of the cluster's log this manager has, and makes a cluster of one out of it.",
             "",
@@ -86,7 +89,7 @@ final class RecoverCommand implements Callable<Integer> {
         try {
             return recover(directory, host);
         } finally {
-            // To look at a log is to open it, which writes too.
+            // Inspecting the log opens it, which also writes files.
             directory.leaveToOwner();
         }
     }

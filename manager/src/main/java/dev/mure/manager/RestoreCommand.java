@@ -31,7 +31,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code mure manager restore}: what a backup holds, and the first manager of a cluster out of it. */
+/** {@code mure manager restore}: shows the content of a backup, and creates the first manager of a cluster from it. */
 @Command(name = "restore", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
         description = {
             "Makes the first manager of a cluster out of a backup ('mure swarm backup'), in a fresh data directory.",

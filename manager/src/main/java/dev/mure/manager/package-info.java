@@ -1,4 +1,4 @@
-/** The manager: replicates the state of the cluster, plans on it, and answers agents and clients. */
+/** The manager: replicates the cluster state, runs the planners on it, and serves agents and clients. */
 @NullMarked
 package dev.mure.manager;
 

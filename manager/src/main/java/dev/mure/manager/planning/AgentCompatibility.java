@@ -13,24 +13,30 @@ import dev.mure.v1.TaskState;
 import java.util.Collections;
 import java.util.Optional;
 
-/** Whether a node's agent does all that a task's spec sets: an older one would pass over what it does not know, without a word. */
+/**
+ * Checks that a node's agent supports everything that a task's spec sets, because an older agent would silently ignore
+ * unknown fields.
+ */
 public final class AgentCompatibility {
 
-    /** Known to all agents, and refused by engines without the kernel's means for it. */
+    /** Known to all agents, but rejected by engines whose kernel lacks support for it. */
     private static final String CPU_LIMIT = "resources.limits.nano_cpus";
 
     private AgentCompatibility() {}
 
-    /** What of a spec an agent may not do. Where tasks may run is none of its business. */
+    /**
+     * Returns the fields of a spec that an agent might not support. Placement is excluded, because agents do not
+     * evaluate it.
+     */
     public static NewFields wanted(TaskSpec spec) {
         NewFields fields = NewFields.in(spec.hasPlacement() ? spec.toBuilder().clearPlacement().build() : spec);
         return spec.getResources().getLimits().getNanoCpus() == 0 ? fields : fields.and(CPU_LIMIT);
     }
 
     /**
-     * Why it does not.
+     * Returns the reason why the agent cannot honour the fields, if any.
      *
-     * @param wanted see {@link #wanted}
+     * @param required the result of {@link #requiredFields}
      */
     public static Optional<PlacementFailure> obstacle(NodeDescription agent, NewFields wanted) {
         if (FeatureLevel.of(agent.getFeatureLevel()) < wanted.level()) {
@@ -41,14 +47,14 @@ public final class AgentCompatibility {
                 : Optional.of(PlacementFailure.UNSUPPORTED);
     }
 
-    /** Whether an agent passes on what comes to that published port. */
+    /** True if the agent can proxy this published port. */
     public static boolean knows(NodeDescription agent, IngressPort port) {
         return FeatureLevel.of(agent.getFeatureLevel()) >= NewFields.in(port).level();
     }
 
     /**
-     * Whether the task must not be made on its node. That happens when the agent was replaced by an older one after the task was placed.
-     * One whose container is there already runs on.
+     * True if the task must not be created on its node. That happens when the agent was downgraded after the task was
+     * placed. A task whose container already exists keeps running.
      */
     public static boolean lacking(ClusterState state, Task task) {
         return state.featureLevel() > FeatureLevel.FIRST

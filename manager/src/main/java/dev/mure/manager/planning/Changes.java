@@ -23,21 +23,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Where planners have to look: objects that changed, or whose time has come. Naming too much is harmless, naming too little is not.
+ * The objects that planners have to re-evaluate, because they changed or their timer is due. Including too many is
+ * harmless; including too few is not.
  *
- * @param nodes ids of nodes; the tasks on them count as changed too
- * @param services ids of services to be looked at as a whole
- * @param tasks ids of tasks; some may be gone
- * @param objects ids of named objects; some may be gone
+ * @param nodes node ids; the tasks on these nodes count as changed too
+ * @param services the ids of services to re-evaluate as a whole
+ * @param tasks task ids; some may have been deleted
+ * @param objects the ids of named objects; some may have been deleted
  */
 public record Changes(SortedSet<String> nodes, SortedSet<String> services, SortedSet<String> tasks,
         SortedSet<String> objects) {
 
-    /** Nowhere. */
     public static final Changes NONE =
             new Changes(Collections.emptySortedSet(), Collections.emptySortedSet(), Collections.emptySortedSet());
 
-    /** No named objects. */
+    /** Creates a set of changes without named objects. */
     public Changes(SortedSet<String> nodes, SortedSet<String> services, SortedSet<String> tasks) {
         this(nodes, services, tasks, Collections.emptySortedSet());
     }
@@ -49,7 +49,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         tasks = Collections.unmodifiableSortedSet(tasks);
     }
 
-    /** Everywhere: at the start of a term. */
+    /** Returns all objects of the state, for the start of a term. */
     public static Changes everything(ClusterState state) {
         return new Changes(
                 ids(state.nodes().stream().map(Node::getId)),
@@ -59,10 +59,14 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
     }
 
     /**
-     * What changed from one state to a later one. A service counts as changed only if it or its rollout did, if a task or revision of it
-     * was forgotten, or if it is being removed; of one where merely tasks changed only those are looked at. A task that was forgotten
-     * while it took up room on a node counts as changed too, and so do the others of a forgotten one's slot: they may have waited for that. So do
-     * tasks whose service got another login, and held-back tasks that may have waited for a removed service. The cluster's settings concern everything.
+     * Returns the changes from one state to a later one. A service counts as changed only if the service or its rollout
+     * changed, if one of its tasks or revisions was deleted, or if it is being removed; if only some of its tasks
+     * changed, only those tasks are re-evaluated.
+     *
+     * <p>A task that was deleted while it used capacity on a node counts as changed too, and so do the other tasks in a
+     * deleted task's slot, which may have been waiting for the deletion. So do tasks whose service got a new registry
+     * login, and held-back tasks that may have been waiting for a removed service. A change of the cluster's settings
+     * affects everything.
      */
     public static Changes between(ClusterState before, StateDelta delta, ClusterState after) {
         if (delta.restored() || delta.cluster()) {
@@ -85,8 +89,8 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
     }
 
     /**
-     * The held-back tasks on nodes where a task has begun or ceased to be a removed service's, and those without a node when that
-     * service's revisions go.
+     * Returns the held-back tasks on nodes where a task has become, or ceased to be, a task of a removed service; also
+     * the unassigned ones when such a service's revisions are deleted.
      */
     private static Stream<Task> heldBackByRemovals(ClusterState before, StateDelta delta, ClusterState after) {
         List<String> removed = delta.services().stream().filter(id -> isRemoved(before, id) || isRemoved(after, id))
@@ -129,7 +133,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return state.service(serviceId).flatMap(state::currentRevision).map(Platforms::of);
     }
 
-    /** The objects whose time has come. */
+    /** Returns the objects whose timers are due. */
     public static Changes due(Collection<TimerKey> subjects) {
         return new Changes(
                 ids(subjects, TimerKey.Kind.NODE),
@@ -151,7 +155,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
                         union(objects, more.objects));
     }
 
-    /** What is left to look at without these. */
+    /** Returns these changes without the given objects. */
     Changes without(Set<TimerKey> subjects) {
         if (subjects.isEmpty() || isEmpty()) {
             return this;
@@ -166,12 +170,12 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return ids(ids.stream().filter(id -> !subjects.contains(new TimerKey(kind, id))));
     }
 
-    /** The nodes to look at that still exist, by id. */
+    /** Returns the changed nodes that still exist, sorted by id. */
     public List<Node> nodesIn(ClusterState state) {
         return present(nodes, state::node);
     }
 
-    /** The tasks to look at that still exist, those on changed nodes included, by id. */
+    /** Returns the changed tasks that still exist, including those on changed nodes, sorted by id. */
     public List<Task> tasksIn(ClusterState state) {
         if (nodes.isEmpty()) {
             return present(tasks, state::task);
@@ -181,19 +185,22 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return present(all, state::task);
     }
 
-    /** The services to look at as a whole that still exist, by id. */
+    /** Returns the services to re-evaluate as a whole that still exist, sorted by id. */
     public List<Service> servicesIn(ClusterState state) {
         return present(services, state::service);
     }
 
-    /** The services to look at, and those of tasks to look at, by id. */
+    /** Returns the changed services and the services of changed tasks, sorted by id. */
     public List<Service> concernedServicesIn(ClusterState state) {
         SortedSet<String> all = new TreeSet<>(services);
         tasksIn(state).forEach(task -> all.add(task.getServiceId()));
         return present(all, state::service);
     }
 
-    /** The slots of the tasks to look at, in services that are not being removed; by service, then number. */
+    /**
+     * Returns the slots of the changed tasks, except in services that are being removed; sorted by service, then slot
+     * number.
+     */
     public List<Slot> slotsIn(ClusterState state) {
         SortedSet<SlotId> ids = new TreeSet<>();
         tasksIn(state).forEach(task -> ids.add(new SlotId(task.getServiceId(), task.getSlot())));
@@ -206,7 +213,10 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return slots;
     }
 
-    /** Every planner asks this in every pass, mostly for one object or two: a loop costs a fraction of a stream there. */
+    /**
+     * Uses a loop, which costs a fraction of a stream here: every planner calls this in every pass, usually for one or
+     * two objects.
+     */
     private static <T> List<T> present(SortedSet<String> ids, Function<String, Optional<T>> lookup) {
         List<T> found = new ArrayList<>(ids.size());
         for (String id : ids) {

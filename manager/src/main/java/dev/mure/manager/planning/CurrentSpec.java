@@ -16,13 +16,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a service's tasks should run now. A task is clean when it runs the current revision, one with an equal TaskSpec and image, or one that
- * differs in nothing but the placement while its node meets the current one; else dirty. A task without a node
- * is still to be placed, so there the placement counts. Specs are compared once per revision,
- * placements once per node.
+ * Compares a service's tasks with the spec that they should run now. A task is up to date if it runs the current
+ * revision, a revision with an equal TaskSpec and image, or a revision that differs only in placement while its node
+ * meets the current placement; otherwise it is outdated. A task without a node still has to be placed, so for it the
+ * placement counts. Specs are compared once per revision, placements once per node.
  *
- * <p>A job's tasks belong to runs. Every revision begins a run unless it names one that it continues, and all tasks of the current run
- * are clean.
+ * <p>A job's tasks belong to runs. Every revision starts a new run unless it names a run that it continues, and all
+ * tasks of the current run are up to date.
  */
 public final class CurrentSpec {
 
@@ -57,18 +57,18 @@ public final class CurrentSpec {
                 };
     }
 
-    /** Whether the task is of the current revision or, in a job, of an earlier one of the same run. */
+    /** True if the task has the current revision or, in a job, an earlier revision of the same run. */
     public boolean inRun(Task task) {
         return task.getRevision() == service.getRevision()
                 || (service.hasJob() && run(state, service.getId(), task.getRevision()) == run());
     }
 
-    /** The number of the revision that began the job's current run. */
+    /** Returns the number of the revision that started the job's current run. */
     public long run() {
         return current.map(CurrentSpec::run).orElse(service.getRevision());
     }
 
-    /** The number of the revision that began the run which a job's revision belongs to. */
+    /** Returns the number of the revision that started the run to which the given revision of a job belongs. */
     public static long run(ClusterState state, String serviceId, long revision) {
         return state.revision(serviceId, revision).map(CurrentSpec::run).orElse(revision);
     }
@@ -77,7 +77,10 @@ public final class CurrentSpec {
         return revision.getContinuesRun() == 0 ? revision.getNumber() : revision.getContinuesRun();
     }
 
-    /** Whether a job with this spec in place of the current one would go on with its run, provided that the image is the same. */
+    /**
+     * True if a job would continue its run with this spec in place of the current one, provided that the image is the
+     * same.
+     */
     public boolean continuesRun(TaskSpec next) {
         return service.hasJob() && spec
                 .filter(present -> !present.getPlacement().equals(next.getPlacement())
@@ -98,43 +101,51 @@ public final class CurrentSpec {
         return equal(anywhere(other.get()), anywhere(spec.get())) ? Difference.PLACEMENT : Difference.ANYTHING;
     }
 
-    /** Whether tasks of the two revisions of a service are interchangeable. */
+    /** True if the tasks of two revisions of a service are interchangeable. */
     public static boolean equal(Revision some, Revision other) {
         return sameImage(some, other) && equal(some.getTask(), other.getTask());
     }
 
-    /** Where it is not known that a tag has moved, equal names mean one image, whatever each engine made of them. */
+    /**
+     * Unless the tag is known to have moved, equal image names mean the same image, whichever digest each engine
+     * resolved.
+     */
     private static boolean sameImage(Revision some, Revision other) {
         Revision newer = some.getNumber() > other.getNumber() ? some : other;
         return !newer.getTagMoved() || some.getImageDigest().equals(other.getImageDigest());
     }
 
-    /** Whether a new revision is told from one of the older ones by nothing but its image, wherever the two may run. */
+    /**
+     * True if a new revision differs from one of the older revisions only in its image digest, ignoring node selection.
+     */
     public static boolean tagMoved(Collection<Revision> older, TaskSpec task, String digest) {
         return !digest.isEmpty() && older.stream()
                 .anyMatch(revision -> !revision.getImageDigest().equals(digest)
                         && equal(anywhere(revision.getTask()), anywhere(task)));
     }
 
-    /** Whether going from one spec to the other replaces every task, wherever it runs. */
+    /** True if changing from one spec to the other replaces every task, regardless of its node. */
     public static boolean replacesAllTasks(TaskSpec before, TaskSpec after) {
         return !equal(anywhere(before), anywhere(after));
     }
 
-    /** One image has several names. */
+    /** Compares specs, allowing for the several names of one image. */
     private static boolean equal(TaskSpec some, TaskSpec other) {
         return some.equals(other) || (ImageName.same(some.getContainer().getImage(), other.getContainer().getImage())
                 && withImageOf(some, other).equals(other));
     }
 
-    /** The spec with the image as the other one writes it. */
+    /** Returns the spec with the other spec's spelling of the image. */
     private static TaskSpec withImageOf(TaskSpec spec, TaskSpec other) {
         TaskSpec.Builder changed = spec.toBuilder();
         changed.getContainerBuilder().setImage(other.getContainer().getImage());
         return changed.build();
     }
 
-    /** What tasks are spread over, and how many a node may have, is a matter of all of them: they are placed anew as with Docker. */
+    /**
+     * Clears the placement fields that apply to a single node. Spread preferences and the per-node limit stay, because
+     * they concern all tasks together: changing them reschedules all tasks, as in Docker.
+     */
     private static TaskSpec anywhere(TaskSpec spec) {
         Placement shared = spec.getPlacement().toBuilder().clearConstraints().clearPlatforms().clearVolumesElsewhere()
                 .build();

@@ -14,19 +14,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * How many more running slots of a service may be taken out of service: one budget for updates, rollbacks and evictions, whoever
- * asks. It is read off the state: a slot is out as long as no task of it is seen running and meant to go on, whatever the
- * reason, so a node that dies slows down what else would stop tasks.
+ * Computes how many more running slots of a service may be disrupted. Updates, rollbacks and evictions share one
+ * budget. It is derived from the state: a slot is unavailable, for whatever reason, while none of its tasks is both
+ * observed running and meant to keep running. A node failure therefore slows down everything else that would stop
+ * tasks.
  *
- * <p>Without a limit of the service's own the parallelism is the limit, and slots don't count that no waiting would bring back:
- * those that the rollout has given up as failed, those that crash again and again, those that have not come to run for as long as
- * a new task may take to start, and those that wait for a place although nothing was done to them.
+ * <p>If the service sets no limit of its own, the parallelism is the limit, and slots that waiting would not bring back
+ * are not counted: slots that the rollout has marked as failed, slots in a crash loop, slots that have not started
+ * running within the start deadline, and slots that are unschedulable although they were not disrupted.
  */
 public final class DisruptionBudget {
 
     private static final long DEFAULT_START_MILLIS = 5 * 60_000;
 
-    /** So many restarts in a row make a crash loop. */
+    /** The number of consecutive restarts that counts as a crash loop. */
     private static final int CRASH_LOOP = 3;
 
     private final ClusterState state;
@@ -37,9 +38,9 @@ public final class DisruptionBudget {
     private final long nowMillis;
 
     /**
-     * The budget of a service now.
+     * Creates the budget of a service at the given state time.
      *
-     * @param slots those that are to be counted
+     * @param slots the slots to count
      */
     public DisruptionBudget(ClusterState state, Service service, List<Slot> slots, long nowMillis) {
         this.state = state;
@@ -50,25 +51,28 @@ public final class DisruptionBudget {
         this.nowMillis = nowMillis;
     }
 
-    /** How many running slots may be stopped now; negative if more than allowed are out already. */
+    /** Returns how many running slots may be stopped now; negative if more than allowed are already unavailable. */
     public int left() {
         return allowed() - (int) slots.stream().filter(this::counts).count();
     }
 
-    /** State time at which there may be more because a slot is not waited for any longer; empty if there is none. */
+    /**
+     * Returns the state time at which the budget may grow because a slot is no longer waited for; empty if there is no
+     * such time.
+     */
     public OptionalLong growsAtMillis() {
         return service.hasMaxUnavailable()
                 ? OptionalLong.empty()
                 : slots.stream().filter(this::counts).mapToLong(this::timeoutEndsMillis).min();
     }
 
-    /** Time that a new task has to be prepared, and again to start. */
+    /** Returns the time that a new task has for preparation, and again for starting. */
     public static long startDeadlineMillis(UpdateConfig policy) {
         long millis = StateTime.millis(policy.getStartDeadline());
         return millis > 0 ? millis : DEFAULT_START_MILLIS;
     }
 
-    /** Slots that may be in work at once by a policy: absent = 1, a count of 0 = all. */
+    /** Returns how many slots a policy lets be updated concurrently: 1 if unset, and all for a count of 0. */
     public static int lanes(Share parallelism, int slots) {
         return switch (parallelism.getKindCase()) {
             case KIND_NOT_SET -> 1;
@@ -103,13 +107,16 @@ public final class DisruptionBudget {
         return !givenUp && !crashes && (begun || placed) && nowMillis < timeoutEndsMillis(slot);
     }
 
-    /** Looked at and found no place, or is not to be looked at yet. One that was only just made may get one the next moment. */
+    /**
+     * True if the scheduler found no node for the task, or its restart delay has not elapsed. A task that was only just
+     * created is excluded, because it may be placed at any moment.
+     */
     private boolean waitsForAPlace(Task task) {
         return EffectiveTaskState.unassigned(task) && (!task.getStatus().getError().isEmpty()
                 || RestartDelay.endMillis(state, task) > nowMillis);
     }
 
-    /** Counts from the last time that something was seen of the slot, or from the end of a shutdown delay. */
+    /** The deadline counts from the slot's last status update, or from the end of a shutdown delay. */
     private long timeoutEndsMillis(Slot slot) {
         return startDeadlineMillis(policy) + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
     }

@@ -9,12 +9,12 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 
-/** What can be said of a task when its node is taken into account. */
+/** Predicates on a task's state that also take its node into account. */
 public final class EffectiveTaskState {
 
     private EffectiveTaskState() {}
 
-    /** Its node is down or gone, so nobody can say whether it runs, and nobody counts on it. */
+    /** True if the task's node is down or removed, so that its actual state is unknown and it is not counted on. */
     public static boolean lost(ClusterState state, Task task) {
         return !unassigned(task) && !TaskStates.ended(task)
                 && state.node(task.getNodeId())
@@ -23,43 +23,52 @@ public final class EffectiveTaskState {
                         .isEmpty();
     }
 
-    /** Its node leaves the cluster and is about to stop it: it still runs, but nobody counts on it. */
+    /**
+     * True if the task's node is leaving the cluster and is about to stop it. The task still runs, but is not counted
+     * on.
+     */
     public static boolean givenUp(ClusterState state, Task task) {
         return !unassigned(task) && !TaskStates.ended(task)
                 && state.node(task.getNodeId()).filter(Node::getLeaving).isPresent();
     }
 
-    /** Seen running, on a node that is not down. */
+    /** True if the task is observed running on a node that is not down. */
     public static boolean runs(ClusterState state, Task task) {
         return TaskStates.running(task) && !lost(state, task);
     }
 
-    /** Wanted, and nothing speaks against it: it holds its slot. */
+    /** True if the task is desired and is not terminated, lost or on a leaving node. */
     public static boolean holds(ClusterState state, Task task) {
         return TaskStates.wanted(task) && !TaskStates.ended(task) && !lost(state, task) && !givenUp(state, task);
     }
 
-    /** Holds its slot and may be at work: it was told to run and has a place to. */
+    /** True if the task holds its slot and may be running: its desired state is RUNNING and it has a node. */
     public static boolean serves(ClusterState state, Task task) {
         return holds(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !unassigned(task);
     }
 
-    /** Nothing of it runs as far as anybody can know, so a successor may start. */
+    /** True if nothing of the task runs, as far as can be known, so that a successor may start. */
     public static boolean released(ClusterState state, Task task) {
         return TaskStates.ended(task) || unassigned(task) || lost(state, task);
     }
 
-    /** Is to be prepared, and waits for the registry of its image, which is busy or out of reach. */
+    /** True if the task's preparation is waiting for its image's registry, which is busy or unreachable. */
     public static boolean waitsForRegistry(Task task) {
         return task.getStatus().getRegistryTrouble() && !TaskStates.ended(task);
     }
 
-    /** Waited for the registry until another node was to try: neither its own fault nor that of its service. */
+    /**
+     * True if the task waited for the registry until it was ended so that another node could try. This is not a failure
+     * of the task or its service.
+     */
     public static boolean gaveWayForRegistry(Task task) {
         return task.getStatus().getRegistryTrouble() && TaskStates.ended(task);
     }
 
-    /** Ended with exit code 0 where its restart policy leaves it at that: it has done what it is there for, however short it ran. */
+    /**
+     * True if the task exited with code 0 and its restart policy does not restart it. It has done its work, however
+     * briefly it ran.
+     */
     public static boolean accomplished(ClusterState state, Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
                 && switch (restartPolicy(state, task).getCondition()) {
@@ -68,7 +77,7 @@ public final class EffectiveTaskState {
                 };
     }
 
-    /** What its revision says about restarts. */
+    /** Returns the restart policy of the task's revision. */
     public static RestartPolicy restartPolicy(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)

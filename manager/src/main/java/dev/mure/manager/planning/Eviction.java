@@ -10,22 +10,23 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 
-/** Which tasks have to leave their nodes although nothing is wrong with them. */
+/** Determines which tasks have to leave their nodes although they have not failed. */
 public final class Eviction {
 
     private Eviction() {}
 
     /**
-     * Whether the task's node is to be emptied, or does not meet the constraints of the task's spec (any more), or an older agent there can't
-     * make it. A task that an update of nothing but the placement left where it is goes by the new constraints. A job's task that may have
-     * started is not moved: it finishes where it is.
+     * True if the task's node is being drained, does not meet the constraints of the task's spec, or has an older agent
+     * that cannot create the task. A task that a placement-only update left in place is judged by the new constraints.
+     * A job's task that may have started is not moved: it finishes where it is.
      */
     public static boolean due(ClusterState state, Task task) {
         if (TaskStates.ended(task)) {
             return false;
         }
         if (isStartedJob(state, task)) {
-            // It would never finish under that agent. But the previous agent may have started it, so moving it may be a repeat.
+            // The task would never finish under this agent. But the previous agent may have started it, so moving it
+            // may run it twice.
             return AgentCompatibility.lacking(state, task)
                     && EffectiveTaskState.restartPolicy(state, task).getCondition() != RestartPolicy.Condition.NONE;
         }
@@ -36,13 +37,18 @@ public final class Eviction {
                 .isPresent();
     }
 
-    /** Whether the task belongs to a job and was told to run on a node. Its agent may have started it without having reported that yet. */
+    /**
+     * True if the task belongs to a job, has a node and has desired state RUNNING. Its agent may have started it
+     * without having reported that yet.
+     */
     public static boolean isStartedJob(ClusterState state, Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !EffectiveTaskState.unassigned(task)
                 && state.service(task.getServiceId()).filter(Service::hasJob).isPresent();
     }
 
-    /** Whether the task is a started job that stays on a node which is drained or no longer meets the job's constraints. */
+    /**
+     * True if the task is a started job that stays on a node which is drained or no longer meets the job's constraints.
+     */
     public static boolean finishesFirst(ClusterState state, Task task) {
         return isStartedJob(state, task) && !TaskStates.ended(task) && !due(state, task)
                 && state.node(task.getNodeId())

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning;
 
-/** Where the ids of new objects come from: 25 characters, base 36, never the same twice. */
+/** Generates the ids of new objects: 25 characters, base 36, unique. */
 @FunctionalInterface
 public interface IdSource {
 

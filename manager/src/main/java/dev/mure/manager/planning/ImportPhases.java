@@ -5,22 +5,22 @@ import dev.mure.v1.Arrival;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 
-/** What holds for a service while it takes over from one of a Docker Swarm. */
+/** Predicates on the phase of a service that is being imported from a Docker Swarm. */
 public final class ImportPhases {
 
     private ImportPhases() {}
 
-    /** The swarm's tasks may still write to its volumes and have its ports. */
+    /** True while the swarm's tasks may still write to the service's volumes and hold its ports. */
     public static boolean isHeld(Service service) {
         return service.hasArrival() && service.getArrival().getPhase() == Arrival.Phase.HELD;
     }
 
-    /** The same of a task's service. */
+    /** True if the task's service is held. */
     public static boolean isHeld(ClusterState state, Task task) {
         return state.service(task.getServiceId()).filter(ImportPhases::isHeld).isPresent();
     }
 
-    /** It may run, and has not been seen to work yet. */
+    /** True if the service may run but has not been verified to work yet. */
     public static boolean isStarted(Service service) {
         return service.getArrival().getPhase() == Arrival.Phase.STARTED;
     }
@@ -29,7 +29,10 @@ public final class ImportPhases {
         return isHeld(service) || isStarted(service);
     }
 
-    /** The node that a task is bound to, for good or until its service has arrived; empty if there is none. */
+    /**
+     * Returns the id of the node that a task is pinned to, permanently or until its service's import completes; empty
+     * if there is none.
+     */
     public static String onlyNodeOf(ClusterState state, Task task) {
         return state.service(task.getServiceId())
                 .filter(service -> isUnderWay(service) && service.hasReplicated()

@@ -4,12 +4,12 @@ import dev.mure.v1.NetworkMembership;
 import dev.mure.v1.Node;
 import java.util.Optional;
 
-/** Which nodes take part in networks. */
+/** Determines which nodes take part in overlay networks. */
 public final class MeshNodes {
 
     private MeshNodes() {}
 
-    /** What a node lacks for it, whether there are networks or not; empty if it lacks nothing. */
+    /** Returns the reason why a node cannot join the mesh, whether or not any networks exist; empty if it can. */
     public static Optional<String> trouble(Node node) {
         NetworkMembership networks = node.getDescription().getNetworks();
         if (!networks.getTrouble().isEmpty()) {
@@ -23,7 +23,7 @@ public final class MeshNodes {
                 : Optional.empty();
     }
 
-    /** Whether other nodes reach the networks of the node now. */
+    /** True if other nodes can currently reach the node's networks. */
     public static boolean takesPart(Node node) {
         return node.getMeshNumber() != 0 && trouble(node).isEmpty();
     }

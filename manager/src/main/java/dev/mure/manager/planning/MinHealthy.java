@@ -5,7 +5,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
 
-/** How long a new task has to run until it is good, and may cost an old one its place. */
+/** Computes how long a new task must run before it counts as healthy and the old task may be stopped in its favor. */
 public final class MinHealthy {
 
     private static final long DEFAULT_MONITOR_MILLIS = 5_000;
@@ -13,15 +13,16 @@ public final class MinHealthy {
     private MinHealthy() {}
 
     /**
-     * What the policy says. Where it says nothing and no health check tells either, a task that runs beside an old one is watched for
-     * the monitor time first: one that ends in its first moments must not cost the one that works.
+     * Returns the policy's min-healthy time. If none is set and the task has no health check, a task that runs
+     * alongside an old task gets the monitor time instead, so that a new task that exits right after starting does not
+     * displace a working one.
      */
     public static long millis(ClusterState state, UpdateConfig policy, Task task) {
         long told = StateTime.millis(policy.getMinHealthy());
         return told == 0 && !isChecked(state, task) && runsBesideAnother(state, task) ? monitorMillis(policy) : told;
     }
 
-    /** The most that {@link #millis} may be for a task of the policy: what deadlines have to allow for. */
+    /** Returns the upper bound of {@link #millis} for tasks under this policy. Deadlines must allow for this time. */
     public static long mostMillis(UpdateConfig policy) {
         long told = StateTime.millis(policy.getMinHealthy());
         return told > 0 ? told : switch (policy.getOrder()) {
@@ -42,7 +43,7 @@ public final class MinHealthy {
                         && EffectiveTaskState.runs(state, other));
     }
 
-    /** By a check of the service's own; whether the image has one is not known here. */
+    /** True if the service's spec defines a health check. A health check defined by the image is not visible here. */
     private static boolean isChecked(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)

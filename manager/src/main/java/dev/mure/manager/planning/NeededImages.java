@@ -8,15 +8,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The images that kept revisions name: a rollback may lead to any of these. */
+/** Determines the images that retained revisions refer to. A rollback may need any of them. */
 public final class NeededImages {
 
     private NeededImages() {}
 
     /**
-     * Which of these images no revision needs.
+     * Returns the given images that no revision needs, in their original order.
      *
-     * @param images {@code NAME[:TAG]@sha256:…}, in any order, which is kept
+     * @param images references of the form {@code NAME[:TAG]@sha256:…}
      */
     public static List<String> unneeded(ClusterState state, List<String> images) {
         Set<String> digests = new HashSet<>();
@@ -28,7 +28,7 @@ public final class NeededImages {
                 if (at >= 0) {
                     digests.add(image.substring(at + 1));
                 } else if (revision.getImageDigest().isEmpty()) {
-                    // Whatever its tag means to an engine.
+                    // The digest is unknown, so keep whichever image the tag resolves to on an engine.
                     names.add(ImageName.parse(image).full());
                 }
                 digests.add(revision.getImageDigest());

@@ -7,13 +7,14 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import java.util.Optional;
 
-/** Makes the tasks that planners create: without a node, waiting for the scheduler. */
+/** Builds the tasks that planners create. A new task has no node and waits for the scheduler. */
 public final class NewTask {
 
     private NewTask() {}
 
     /**
-     * A task to be prepared and held back until {@code StartPlanner} lets it run. Where its predecessor is bound to a node, so is it.
+     * Builds a task that is prepared but held back until {@code StartPlanner} starts it. The task is pinned to a node
+     * if its predecessor is.
      */
     public static Task.Builder heldBack(IdSource ids, SlotId slot, long revision, Optional<Task> predecessor) {
         Task.Builder task = in(ids, slot, revision, TaskState.TASK_STATE_READY);
@@ -21,7 +22,10 @@ public final class NewTask {
         return task;
     }
 
-    /** A held-back task that stands in for one that never started: the restart delay goes on, and so does the row of restarts. */
+    /**
+     * Builds a held-back task that replaces one that never started. The restart delay and the count of consecutive
+     * restarts carry over.
+     */
     public static Task.Builder inPlaceOf(IdSource ids, Task task, long revision) {
         Task.Builder next = in(ids, new SlotId(task.getServiceId(), task.getSlot()), revision,
                 TaskState.TASK_STATE_READY).setPredecessorId(task.getPredecessorId())
@@ -30,9 +34,9 @@ public final class NewTask {
     }
 
     /**
-     * That of a new slot: it runs at once, unless its whole service is held.
+     * Builds the first task of a new slot. The task starts immediately unless an import holds its service.
      *
-     * @param fenced whether a task of a removed service may still use its data; then it is held back too
+     * @param fenced true if a task of a removed service may still use the data; the new task is then held back too
      */
     public static Task.Builder first(IdSource ids, SlotId slot, Service service, boolean fenced) {
         return fenced || ImportPhases.isHeld(service)
@@ -40,7 +44,7 @@ public final class NewTask {
                 : running(ids, slot, service.getRevision());
     }
 
-    /** A task to be run at once. */
+    /** Builds a task that starts immediately. */
     public static Task.Builder running(IdSource ids, SlotId slot, long revision) {
         return in(ids, slot, revision, TaskState.TASK_STATE_RUNNING);
     }

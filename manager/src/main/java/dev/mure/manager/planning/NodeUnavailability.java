@@ -5,23 +5,24 @@ import dev.mure.v1.NodeState;
 import java.util.Optional;
 
 /**
- * Why a node takes no new tasks.
+ * The reason why a node accepts no new tasks.
  *
- * @param words for example {@code drained}, {@code down since 2026-11-23T02:49:24Z}, {@code the container engine is in trouble: …}
+ * @param description for example {@code drained}, {@code down since 2026-11-23T02:49:24Z}, or the problem that the
+ *     agent reports about the container engine
  */
 public record NodeUnavailability(Kind kind, String words) {
 
-    /** What it takes to change that. */
+    /** Classifies the reason by the remedy that it needs. */
     public enum Kind {
-        /** Its agent has to come back. */
+        /** The node's agent must reconnect. */
         DOWN,
-        /** A user keeps tasks away from it. */
+        /** A user has set the node's availability to drain or pause. */
         DRAINED, PAUSED,
-        /** Something is wrong on the machine, as its agent says. */
+        /** The agent reports a problem on the host. */
         ENGINE
     }
 
-    /** Empty if it takes tasks. */
+    /** Returns the reason; empty if the node accepts tasks. */
     public static Optional<NodeUnavailability> of(Node node) {
         if (node.getState() != NodeState.NODE_STATE_READY) {
             return Optional.of(new NodeUnavailability(Kind.DOWN,
@@ -36,7 +37,7 @@ public record NodeUnavailability(Kind kind, String words) {
         };
     }
 
-    /** As part of a sentence: {@code n1 is drained}. */
+    /** Formats the reason as a clause about the named node, such as {@code n1 is drained}. */
     public String of(String node) {
         return kind == Kind.ENGINE ? "on " + node + " " + words : node + " is " + words;
     }

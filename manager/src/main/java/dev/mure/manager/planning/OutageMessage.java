@@ -7,8 +7,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What the message of a node that is down says. It is written once, when the node is declared down: worked out anew from the state's clocks
- * the wall time of an outage is another one each time.
+ * Formats and parses the message of a node that is down. The message is written once, when the node is declared down,
+ * because the wall time of the outage would differ each time it was recomputed from the state's clocks.
  */
 public final class OutageMessage {
 
@@ -22,7 +22,7 @@ public final class OutageMessage {
                 + Duration.ofMillis(graceMillis).toString().substring(2).toLowerCase(Locale.ROOT);
     }
 
-    /** Since when it is down; empty if the message is another one. */
+    /** Returns the start of the outage; empty if the node's message is not an outage message. */
     public static Optional<String> since(Node node) {
         String message = node.getMessage();
         int end = message.indexOf(END);

@@ -1,34 +1,37 @@
 package dev.mure.manager.planning;
 
-/** Why a node can't take a task, in the order in which nodes are asked; the first that applies is told. */
+/**
+ * The reasons why a node cannot accept a task, in the order in which they are checked. The first that applies is
+ * reported.
+ */
 public enum PlacementFailure {
 
-    /** It is not ready, its engine is in trouble, or a user keeps new tasks away from it. */
+    /** The node is not ready, has an engine problem, or is drained or paused. */
     NOT_AVAILABLE,
-    /** Less is left than the task reserves. */
+    /** The node has fewer free resources than the task reserves. */
     RESOURCES,
-    /** It does not meet the constraints. */
+    /** The node does not meet the placement constraints. */
     CONSTRAINTS,
-    /** It can't run the image's platform, or the one that the spec asks for. */
+    /** The node does not support the image's platform, or the platform that the spec requires. */
     PLATFORM,
-    /** Its agent does not know something that the task asks for. */
+    /** The node's agent predates a feature that the task uses. */
     OLDER_AGENT,
-    /** Its agent knows it, and has no means to do it. */
+    /** The agent is recent enough for a feature, but its runtime does not support it. */
     UNSUPPORTED,
-    /** It takes no part in a network of the task. */
+    /** The node does not participate in one of the task's networks. */
     NETWORK,
-    /** Another task holds a port. */
+    /** Another task holds a required host port. */
     HOST_PORT,
-    /** It has as many tasks of the service as it may have. */
+    /** The node already has the maximum number of the service's tasks. */
     MAX_REPLICAS,
-    /** It has no address for the task in one of its networks. */
+    /** The node has no address for the task in one of its networks. */
     ADDRESS,
-    /** It is about to delete a volume of that name. */
+    /** The node is about to delete a volume with the same name as one of the task's. */
     VOLUME,
-    /** A task of a removed service is still stopping there on the same data. */
+    /** A task of a removed service is still stopping on the node and uses the same data. */
     DATA_IN_USE;
 
-    /** Docker's words for it. */
+    /** Describes this failure on the given number of nodes, in Docker's wording. */
     public String on(int count) {
         String nodes = count == 1 ? "1 node" : count + " nodes";
         return switch (this) {

@@ -22,17 +22,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** What a planner wants: changes now, and when to be asked again. */
+/** A planner's result: the mutations to apply now, and the times at which to run the planner again. */
 public record Plan(List<Mutation> mutations, Wakeups wakeups) {
 
-    /** Nothing to do and nothing to wait for. */
+    /** The plan without mutations or wake-ups. */
     public static final Plan NOTHING = new Plan(List.of(), Wakeups.NONE);
 
     public Plan {
         mutations = List.copyOf(mutations);
     }
 
-    /** Collects a plan; each method is one mutation in short form. */
+    /** Accumulates a plan. Most methods are shorthand for one mutation. */
     public static final class Draft {
         private final List<Mutation> mutations = new ArrayList<>();
         private final TreeMap<TimerKey, Long> wakeups = new TreeMap<>();
@@ -46,7 +46,10 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
                     .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(state)));
         }
 
-        /** RUNNING, but the agent waits for the end of another task of the same node. */
+        /**
+         * Sets the desired state to RUNNING, but has the agent wait until a predecessor on the same node has
+         * terminated.
+         */
         public void startAfterStopOf(Task task, Task predecessor) {
             add(Mutation.newBuilder()
                     .setSetDesiredState(SetDesiredState.newBuilder()
@@ -55,14 +58,17 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
                             .setStartAfterStopOf(predecessor.getId())));
         }
 
-        /** Takes a task back that is not needed. One that never was to run is no part of its slot's history. */
+        /**
+         * Cancels a task that is no longer needed. A task that was only prepared is removed, so that it does not appear
+         * in the slot's history.
+         */
         public void takeBack(Task task) {
             desire(task, task.getDesired().getState() == TaskState.TASK_STATE_READY
                     ? TaskState.TASK_STATE_REMOVE
                     : TaskState.TASK_STATE_SHUTDOWN);
         }
 
-        /** Has a slot go, with all its tasks. */
+        /** Removes a slot by setting the desired state of all its tasks to REMOVE. */
         public void remove(Slot slot) {
             for (Task task : slot.tasks()) {
                 if (task.getDesired().getState() != TaskState.TASK_STATE_REMOVE) {
@@ -142,19 +148,22 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
                     .setSetNodeState(SetNodeState.newBuilder().setNodeId(nodeId).setState(state).setMessage(message)));
         }
 
-        /** Asks to be shown the object again at that state time; the earliest wins. */
+        /** Schedules the object to be reconciled again at the given state time. The earliest time wins. */
         public void wake(TimerKey subject, long atMillis) {
             wakeups.merge(subject, atMillis, Math::min);
         }
 
-        /** The rest of what there is to do for the object is too much for one plan: it is asked for in the next round, which follows at once. */
+        /**
+         * Defers the object's remaining work, which is too much for one plan, to the next round. That round follows
+         * immediately.
+         */
         public void goOn(TimerKey subject) {
             wake(subject, Wakeups.NEXT_ROUND);
         }
 
         /**
-         * The planner has done its share and is not asked again in this round, whatever changes. In the next one, which follows at once, it is
-         * shown the object, and has to see by that where to go on.
+         * Ends the planner's part in this round: it does not run again, whatever changes. The next round follows
+         * immediately and passes it the given object, from which the planner must work out where to continue.
          */
         public void rest(TimerKey subject) {
             wake(subject, Wakeups.REST);

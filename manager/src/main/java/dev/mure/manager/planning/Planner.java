@@ -3,20 +3,21 @@ package dev.mure.manager.planning;
 import dev.mure.manager.state.store.ClusterState;
 
 /**
- * One control loop as a pure function. Level-triggered: what changed only says where to look, the state says what to do. Planning
- * again on the state that a plan led to gives an empty plan, so an unknown outcome is resolved by looking again. Only what is too much for
- * one plan is done in steps: see {@link Plan.Draft#goOn}.
+ * A control loop written as a pure function. Planners are level-triggered: the changes only select the objects to
+ * reconcile, and the state determines the actions. Planning again on the state that results from a plan yields an empty
+ * plan, so an unknown outcome is resolved by reconciling again. Work is split into steps only if it is too much for one
+ * plan; see {@link Plan.Draft#goOn}.
  *
- * <p>Every prefix of a plan's mutations is safe to apply on its own: the leader may split a large plan, and may lose its office
- * between two parts.
+ * <p>Every prefix of a plan's mutations must be safe to apply on its own, because the leader may split a large plan and
+ * lose leadership between two parts.
  */
 @FunctionalInterface
 public interface Planner {
 
     /**
-     * Looks at what changed.
+     * Reconciles the changed objects.
      *
-     * @param nowMillis the state clock, not before the state's own
+     * @param nowMillis the current state time; never earlier than the clock of {@code state}
      */
     Plan plan(ClusterState state, Changes changed, long nowMillis);
 }

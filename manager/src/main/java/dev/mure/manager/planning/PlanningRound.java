@@ -14,29 +14,33 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Runs planners in a fixed order until none has anything to add, each on the state that the plans before it lead to. The union of
- * their mutations is one decision, to be committed together.
+ * Runs planners in a fixed order until none has anything to add. Each planner sees the state that results from the
+ * preceding plans. All their mutations form one decision and are committed together.
  */
 public final class PlanningRound {
 
-    /** Chains of consequences are a handful long: more passes mean that planners undo each other's work. */
+    /**
+     * Chains of consequences take only a few passes. Reaching this limit indicates that planners undo each other's
+     * work.
+     */
     private static final int MAX_PASSES = 32;
 
     private final List<Planner> planners;
 
     /**
-     * A round of these planners.
+     * Creates a round.
      *
-     * @param planners in the order in which they run
+     * @param planners the planners, in execution order
      */
     public PlanningRound(List<Planner> planners) {
         this.planners = List.copyOf(planners);
     }
 
     /**
-     * Plans to the fixed point. The mutations are in the order in which they were decided, and every prefix of them is safe.
+     * Runs the planners to a fixed point. The mutations are in the order in which they were decided, and every prefix
+     * of them is safe to apply.
      *
-     * @throws IllegalStateException if there is no fixed point; a bug in a planner
+     * @throws IllegalStateException if no fixed point is reached, which indicates a bug in a planner
      */
     public Plan run(ClusterState state, Changes changed, long nowMillis) {
         List<Mutation> mutations = new ArrayList<>();
@@ -78,7 +82,10 @@ public final class PlanningRound {
         return new Plan(mutations, new Wakeups(wakeups));
     }
 
-    /** Neighbours mostly have the same to look at, so they share the sum. */
+    /**
+     * Adds new changes to each planner's pending changes. Adjacent planners usually have equal pending changes, so they
+     * share the merged result.
+     */
     private static void addToEach(Changes[] unseen, Changes news) {
         Changes known = Changes.NONE;
         Changes sum = news;

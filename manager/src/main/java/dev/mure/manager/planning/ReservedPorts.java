@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Ports that managers and agents have themselves. */
+/** Lists the ports that managers and agents use themselves. */
 public final class ReservedPorts {
 
     private static final int FIRST_USUAL = 7370;
@@ -18,7 +18,10 @@ public final class ReservedPorts {
 
     private ReservedPorts() {}
 
-    /** Where they are: on {@link #EVERY_NODE}, or on one that was told to use them. */
+    /**
+     * Maps each reserved port to its location: {@link #EVERY_NODE}, or the name of a node that is configured to use the
+     * port.
+     */
     public static Map<Integer, String> of(ClusterState state) {
         Map<Integer, String> places = new HashMap<>();
         for (Node node : state.nodes()) {

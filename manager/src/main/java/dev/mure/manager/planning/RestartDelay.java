@@ -5,14 +5,14 @@ import dev.mure.v1.FailureKind;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 
-/** How long a task waits because those before it in its slot ended by themselves. */
+/** Computes how long a task must wait because earlier tasks in its slot terminated on their own. */
 public final class RestartDelay {
 
     private RestartDelay() {}
 
     /**
-     * State time at which it is over; 0 if there is none. What a registry refused is tried at once when the service has got another login
-     * since.
+     * Returns the state time at which the delay ends; 0 if there is none. After an image failure the delay is skipped
+     * if the service has since received a new registry login.
      */
     public static long endMillis(ClusterState state, Task task) {
         long end = task.getRestart().getNotBeforeClockMillis();
@@ -25,7 +25,10 @@ public final class RestartDelay {
                         : end;
     }
 
-    /** When the service got the login for the registry of a revision's image; 0 if it has none. */
+    /**
+     * Returns the version at which the service received its login for the registry of the revision's image; 0 if it has
+     * none.
+     */
     public static long loginVersion(ClusterState state, String serviceId, long revision) {
         return state.revision(serviceId, revision)
                 .map(Revision::getTask)

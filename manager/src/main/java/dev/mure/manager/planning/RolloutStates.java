@@ -4,12 +4,12 @@ import com.google.protobuf.Timestamp;
 import dev.mure.v1.Rollout;
 import java.util.Optional;
 
-/** Questions about where a rollout stands. */
+/** Predicates on the state of a rollout. */
 public final class RolloutStates {
 
     private RolloutStates() {}
 
-    /** It goes on by itself. */
+    /** True if the update or rollback is advancing on its own, neither paused nor completed. */
     public static boolean underWay(Rollout rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> true;
@@ -17,7 +17,7 @@ public final class RolloutStates {
         };
     }
 
-    /** It waits until somebody resumes, replaces or aborts it. */
+    /** True if the rollout is waiting to be resumed, replaced or aborted. */
     public static boolean paused(Rollout rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_PAUSED -> true;
@@ -25,14 +25,17 @@ public final class RolloutStates {
         };
     }
 
-    /** Since when it is paused; empty if it is not. Where an older leader paused it, when it last changed. */
+    /**
+     * Returns the time at which the rollout was paused; empty if it is not paused. Older leaders do not record this
+     * time, so the time of the last change is the fallback.
+     */
     public static Optional<Timestamp> pausedAt(Rollout rollout) {
         return paused(rollout)
                 ? Optional.of(rollout.hasPausedAt() ? rollout.getPausedAt() : rollout.getMeta().getUpdatedAt())
                 : Optional.empty();
     }
 
-    /** It leads back to an older revision. */
+    /** True if the rollout is a rollback to an older revision. */
     public static boolean rollback(Rollout rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED, ROLLOUT_STATE_ROLLBACK_COMPLETED ->

@@ -15,17 +15,23 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * When the cluster's old root can go: once every node that is there uses a certificate of the new one. Nodes that are down are waited for as
- * long as the rotation says, so none of them can hold it up for ever. All that decides is in the state, but for which managers answer.
+ * Decides when a root rotation completes: the old root is dropped once every reachable node uses a certificate of the
+ * new root. Nodes that are down are waited for only until the rotation's deadline, so none can block it forever. The
+ * decision depends only on the state and on which managers are reachable.
  */
 public final class RootRotationRule {
 
-    /** So long a new leader has to hear from the other managers before it takes one that is silent for dead. */
+    /**
+     * Time that a new leader allows for reaching the other managers before it treats an unresponsive manager as down.
+     */
     static final long LEADER_SETTLES_MILLIS = 5_000;
 
     private RootRotationRule() {}
 
-    /** Nodes that are to get a certificate of another root and don't use it yet, by name; none while the root is not replaced. */
+    /**
+     * Returns the nodes that do not use a certificate of the new root yet, sorted by name; empty if no rotation is in
+     * progress.
+     */
     public static List<Node> awaited(ClusterState state) {
         return rotation(state).stream()
                 .flatMap(rotation -> state.nodes()
@@ -36,21 +42,22 @@ public final class RootRotationRule {
                 .toList();
     }
 
-    /** Whether a node counts: one that has left for good does not. */
+    /** True if the node counts for the rotation: it is enrolled and has not left the cluster permanently. */
     public static boolean belongs(Node node) {
         return node.hasEnrolment() && !(node.getLeaving() && node.getState() == NodeState.NODE_STATE_DOWN);
     }
 
-    /** Whether a node said that its certificate is of that root. */
+    /** True if the node has confirmed that its certificate was issued by the given root. */
     public static boolean usesCertificateOf(Node node, ByteString rootDigest) {
         return node.getEnrolment().getRootDigest().equals(rootDigest);
     }
 
     /**
-     * What makes the new root the only one; empty while there is none, or a node is waited for.
+     * Returns the mutation that makes the new root the only root; empty if no rotation is in progress or a node is
+     * still awaited.
      *
-     * @param nowMillis the state clock
-     * @param reachablePeers Raft ids of the managers heard from lately
+     * @param nowMillis the current state time
+     * @param reachablePeers Raft ids of the managers that responded recently
      */
     public static Optional<Mutation> end(ClusterState state, long nowMillis, Set<String> reachablePeers) {
         return rotation(state).filter(rotation -> {
@@ -77,7 +84,7 @@ public final class RootRotationRule {
                 || (node.hasManager() && reachablePeers.contains(node.getManager().getRaftPeerId()));
     }
 
-    /** The certificates of operators that the old root signed go with it. */
+    /** Also revokes the operator certificates that the old root signed. */
     private static Cluster ended(Cluster cluster) {
         RootRotation rotation = cluster.getTrust().getRotation();
         return cluster.toBuilder()

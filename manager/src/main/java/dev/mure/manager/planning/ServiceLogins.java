@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The logins with which nodes get a service's images: one per registry, since a rollback may lead back to another one. None is ever used
- * for any other registry.
+ * Manages the registry logins with which nodes pull a service's images. A service has one login per registry, because a
+ * rollback may return to an image from another registry. A login is never used for a different registry.
  */
 public final class ServiceLogins {
 
@@ -23,12 +23,12 @@ public final class ServiceLogins {
         return serviceId + '@' + registry;
     }
 
-    /** The service's login for the registry of an image. */
+    /** Returns the service's login for the image's registry. */
     public static Optional<RegistryLogin> find(ClusterState state, String serviceId, String image) {
         return state.object(id(serviceId, ImageName.parse(image).registry())).map(NamedObject::getRegistryLogin);
     }
 
-    /** One that some service has for the registry of an image. */
+    /** Returns any service's login for the image's registry. */
     public static Optional<RegistryLogin> ofAny(ClusterState state, String image) {
         String registry = ImageName.parse(image).registry();
         return state.objects(NamedObject.KindCase.REGISTRY_LOGIN)
@@ -38,13 +38,16 @@ public final class ServiceLogins {
                 .findFirst();
     }
 
-    /** The transaction that brought that login, be it the same as before. */
+    /** Returns the version of the transaction that last stored the login, even if the credentials did not change. */
     static Optional<Long> version(ClusterState state, String serviceId, String image) {
         return state.object(id(serviceId, ImageName.parse(image).registry()))
                 .map(login -> login.getMeta().getVersion());
     }
 
-    /** The tasks of services whose logins are among these objects: they may wait for one. */
+    /**
+     * Returns the tasks of the services whose logins are among the given objects, because these tasks may be waiting
+     * for a login.
+     */
     public static Stream<Task> concerned(ClusterState state, Collection<String> objectIds) {
         return objectIds.stream()
                 .flatMap(id -> state.object(id).stream())
@@ -53,7 +56,7 @@ public final class ServiceLogins {
                 .flatMap(serviceId -> state.tasksOfService(serviceId).stream());
     }
 
-    /** Keeps a login with a service, in place of the one for the same registry. */
+    /** Returns the mutation that stores a login for a service, replacing any login for the same registry. */
     public static Mutation put(String serviceId, RegistryLogin login) {
         String id = id(serviceId, login.getRegistry());
         return Mutation.newBuilder()
@@ -61,7 +64,7 @@ public final class ServiceLogins {
                 .build();
     }
 
-    /** Forgets all of a service's logins. */
+    /** Returns the mutations that delete all logins of a service. */
     public static List<Mutation> forget(ClusterState state, String serviceId) {
         return state.objects(NamedObject.KindCase.REGISTRY_LOGIN)
                 .stream()

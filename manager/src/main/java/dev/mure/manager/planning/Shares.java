@@ -2,16 +2,16 @@ package dev.mure.manager.planning;
 
 import dev.mure.v1.Share;
 
-/** Turns shares of a service's slots into numbers of slots. */
+/** Converts a share (a count or a percentage) of a service's slots to a number of slots. */
 public final class Shares {
 
     private Shares() {}
 
     /**
-     * How many slots a share means.
+     * Returns the number of slots in a share.
      *
      * @param slots the size of the service
-     * @return a count as it is; percent rounded up
+     * @return a count unchanged, or a percentage of {@code slots} rounded up
      */
     public static int of(Share share, int slots) {
         return switch (share.getKindCase()) {

@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One slot of a service with all its tasks, live and past.
+ * One slot of a service with all its tasks, current and past.
  *
- * <p>A slot exists while it holds a task that is not to be removed. A slot whose task ended for good (a completed one that its
- * policy does not restart) exists as well: it is not filled again, and it takes part in updates.
+ * <p>A slot exists while it holds a task whose desired state is not REMOVE. That includes a slot whose task has
+ * terminated permanently, such as a completed task that its policy does not restart: such a slot is not refilled, but
+ * it takes part in updates.
  *
- * @param tasks the slot's tasks, the oldest first
+ * @param tasks the slot's tasks, oldest first
  */
 public record Slot(SlotId id, List<Task> tasks) {
 
@@ -31,7 +32,7 @@ public record Slot(SlotId id, List<Task> tasks) {
         return new Slot(id, state.tasksOfSlot(id.serviceId(), id.number()));
     }
 
-    /** All slots of a service that have a task at all, by number. */
+    /** Returns all slots of a service that have at least one task, sorted by number. */
     public static List<Slot> allOf(ClusterState state, String serviceId) {
         List<Slot> slots = new ArrayList<>();
         List<Task> together = new ArrayList<>();
@@ -48,7 +49,7 @@ public record Slot(SlotId id, List<Task> tasks) {
         return slots;
     }
 
-    /** The slots of a service that exist, by number. */
+    /** Returns the slots of a service that {@link #exists exist}, sorted by number. */
     public static List<Slot> existingOf(ClusterState state, String serviceId) {
         return allOf(state, serviceId).stream().filter(Slot::exists).toList();
     }
@@ -61,7 +62,7 @@ public record Slot(SlotId id, List<Task> tasks) {
         return id.number();
     }
 
-    /** Whether it holds a task that is not to be removed. */
+    /** True if the slot holds a task whose desired state is not REMOVE. */
     public boolean exists() {
         for (Task task : tasks) {
             if (kept(task)) {
@@ -71,7 +72,10 @@ public record Slot(SlotId id, List<Task> tasks) {
         return false;
     }
 
-    /** The tasks that are wanted, ended ones included until the restart policy has dealt with them. */
+    /**
+     * Returns the tasks whose desired state is READY or RUNNING. Terminated tasks are included until the restart policy
+     * has handled them.
+     */
     public List<Task> wanted() {
         List<Task> wanted = new ArrayList<>(2);
         for (Task task : tasks) {
@@ -83,8 +87,9 @@ public record Slot(SlotId id, List<Task> tasks) {
     }
 
     /**
-     * Of a slot without a wanted task the one that stands for it: the one that was wanted last, by when it was told to stop, and the
-     * younger of two. It must not depend on how tasks ended, for that may become known much later. Empty if the slot does not exist.
+     * Returns the task that represents a slot without desired tasks: the task that was asked to stop last, or the newer
+     * task on a tie. The choice must not depend on how tasks terminated, because that may be reported much later. Empty
+     * if the slot does not exist.
      */
     public Optional<Task> last() {
         return tasks.stream()
@@ -93,7 +98,10 @@ public record Slot(SlotId id, List<Task> tasks) {
                         newer) -> newer.getDesired().getVersion() >= older.getDesired().getVersion() ? newer : older);
     }
 
-    /** The task that users are shown for it: the live one that is furthest in desire, else the newest. Empty if it does not exist. */
+    /**
+     * Returns the task that is shown to users for this slot: the live task with the most advanced desired state,
+     * otherwise the newest task. Empty if the slot does not exist.
+     */
     public Optional<Task> standing() {
         return tasks.stream()
                 .filter(Slot::kept)
@@ -104,12 +112,12 @@ public record Slot(SlotId id, List<Task> tasks) {
         return TaskStates.wanted(task) && !TaskStates.ended(task);
     }
 
-    /** Whether every task that is no longer wanted is over, as far as anybody can know. */
+    /** True if, as far as the state shows, no task that is no longer desired is still stopping. */
     public boolean nothingStops(ClusterState state) {
         return tasks.stream().filter(task -> !TaskStates.wanted(task)).allMatch(task -> EffectiveTaskState.released(state, task));
     }
 
-    /** The tasks but this one. */
+    /** Returns the slot's tasks except the given one. */
     public List<Task> others(Task task) {
         return tasks.stream().filter(other -> !other.getId().equals(task.getId())).toList();
     }

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning;
 
-/** Names a slot of a service. */
+/** Identifies a slot of a service. */
 public record SlotId(String serviceId, int number) implements Comparable<SlotId> {
 
     @Override

@@ -7,7 +7,7 @@ import com.google.protobuf.util.Timestamps;
 
 import dev.mure.manager.state.store.ClusterState;
 
-/** Conversions around the state clock. */
+/** Time conversions for the state clock. */
 public final class StateTime {
 
     private StateTime() {}
@@ -16,7 +16,7 @@ public final class StateTime {
         return Durations.toMillis(duration);
     }
 
-    /** The wall time that belongs to a moment of the state clock, going by the last transaction; for display only. */
+    /** Converts a state time to wall time by extrapolating from the last transaction. For display only. */
     public static Timestamp wallTime(ClusterState state, long clockMillis) {
         return Timestamps.add(state.wallTime(), Durations.fromMillis(clockMillis - state.clockMillis()));
     }

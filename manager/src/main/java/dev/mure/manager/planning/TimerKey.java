@@ -2,12 +2,12 @@ package dev.mure.manager.planning;
 
 import java.util.Comparator;
 
-/** An object that can be looked at again at a set time: the key of the leader's timer table. */
+/** The key of the leader's timer table: identifies an object that is to be reconciled again at a set time. */
 public record TimerKey(Kind kind, String id) implements Comparable<TimerKey> {
 
     private static final Comparator<TimerKey> ORDER = Comparator.comparing(TimerKey::kind).thenComparing(TimerKey::id);
 
-    /** What the id names. */
+    /** The type of object that the id refers to. */
     public enum Kind {
         NODE, SERVICE, TASK
     }

@@ -5,20 +5,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * When which object must be looked at again although nothing changes. Looking too early is harmless, so the earliest time of each
- * object is enough, and one that is no longer needed may stay.
+ * The times at which objects must be reconciled again even if nothing changes. An early wake-up is harmless, so only
+ * the earliest time per object is stored, and obsolete entries need not be cancelled.
  *
- * @param at state time in milliseconds, by object
+ * @param times the state time in milliseconds, by object
  */
 public record Wakeups(SortedMap<TimerKey, Long> at) {
 
-    /** The time of what is left for the next round: the planner has done its share of this one. */
+    /** Sentinel time for an object whose remaining work is deferred to the next round. */
     static final long NEXT_ROUND = Long.MIN_VALUE;
 
-    /** The same, and the planner is shown nothing else in this round either. */
+    /** Like {@link #NEXT_ROUND}, but the planner also does not run for any other object in this round. */
     static final long REST = NEXT_ROUND + 1;
 
-    /** Nothing waits for time to pass. */
+    /** No wake-ups. */
     public static final Wakeups NONE = new Wakeups(Collections.emptySortedMap());
 
     public Wakeups {

@@ -1,9 +1,11 @@
 /**
- * What all planners share: the contract {@link dev.mure.manager.planning.Planner}, the round that runs them to a fixed point, and
- * the views of the state in which their rules are written (slots, what became of a task, what the service wants now).
+ * Code shared by all planners: the {@link dev.mure.manager.planning.Planner} contract, the round that runs planners to
+ * a fixed point, and the views of the state that their rules use (slots, the effective state of a task, the current
+ * spec of a service).
  *
- * <p>Pure: state, changes and the state clock in, mutations and wake-up times out. Knows {@code store} and the schema only;
- * {@code orchestrator}, {@code rollout} and {@code scheduler} build on it, {@code leader} runs it.
+ * <p>Pure: the inputs are the state, the changes and the state clock; the outputs are mutations and wake-up times.
+ * Depends only on {@code store} and the schema. {@code orchestrator}, {@code rollout} and {@code scheduler} build on
+ * this package, and {@code leader} runs it.
  */
 @NullMarked
 package dev.mure.manager.planning;

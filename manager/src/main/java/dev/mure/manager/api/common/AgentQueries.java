@@ -5,14 +5,14 @@ import dev.mure.v1.AgentQuestion;
 import io.grpc.StatusException;
 import java.time.Duration;
 
-/** Asks agents what only their nodes know. */
+/** Queries agents for information that only their nodes have. */
 public interface AgentQueries {
 
     /**
-     * Asks one and waits for its answer.
+     * Sends a query to one agent and waits for the response.
      *
-     * @param question its id and patience are set here
-     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED: another agent may answer
+     * @param query the query; this method sets its id and timeout
+     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED; another agent may be able to respond
      */
     AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
             throws StatusException, InterruptedException;

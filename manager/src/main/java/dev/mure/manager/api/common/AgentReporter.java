@@ -5,14 +5,13 @@ import dev.mure.v1.ReportResponse;
 import io.grpc.StatusException;
 import java.time.Duration;
 
-/** Tells the leader what this manager saw of its agents. */
+/** Reports the sessions and statuses of this manager's agents to the leader. */
 public interface AgentReporter {
 
     /**
-     * Answered after the commit.
+     * Sends a report, and returns after it is committed. Idempotent.
      *
-     * @throws StatusException UNAVAILABLE, UNKNOWN or DEADLINE_EXCEEDED: send it again, it does no harm twice; anything else: it
-     *         will never be granted
+     * @throws StatusException UNAVAILABLE, UNKNOWN and DEADLINE_EXCEEDED are retryable; any other code is permanent
      */
     ReportResponse report(ReportRequest request, Duration timeout) throws StatusException, InterruptedException;
 }

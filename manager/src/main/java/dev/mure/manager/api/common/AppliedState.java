@@ -8,35 +8,36 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
-/** The state that this manager has applied, and its changes. A port: {@code raft} feeds it. Any thread may call it. */
+/** The state that this manager has applied, and its changes. A port, fed by {@code raft}. Thread-safe. */
 public interface AppliedState {
 
     ClusterState current();
 
-    /** The state clock now: of the last applied entry, plus the time since. */
+    /** Returns the state clock: that of the last applied entry, plus the time elapsed since. */
     long nowMillis();
 
-    /** Waits until the state has that index or a higher one. */
+    /** Waits until the state index is at least {@code index}. */
     ClusterState awaitIndex(long index, Duration timeout) throws InterruptedException, TimeoutException;
 
-    /** Waits until that position of the log, as {@link ReadIndex} names it, is applied. */
+    /** Waits until the log is applied up to this position, as returned by {@link ReadIndex}. */
     ClusterState awaitLog(long logIndex, Duration timeout) throws InterruptedException, TimeoutException;
 
     /**
-     * Follows the changes from now on. Take {@link #current()} after this call to miss nothing.
+     * Subscribes to future changes. Read {@link #current()} after this call, so that no change is missed.
      *
-     * @param name for diagnosis
-     * @param concern which changes the follower is woken for: each wake-up costs every write. Must be quick, on any thread
+     * @param name the subscriber's name, for diagnostics
+     * @param filter selects the changes that wake the subscriber, because each wake-up adds to the cost of a write.
+     *     Must be fast; may be called on any thread
      */
     Changes subscribe(String name, Predicate<StateDelta> concern);
 
-    /** One follower's view; bounded, since changes that are not taken yet become one. For one thread. */
+    /** One subscriber's changes. Memory is bounded, because unconsumed changes are merged. Not thread-safe. */
     interface Changes extends AutoCloseable {
 
-        /** Waits for something new; empty when it was closed. */
+        /** Waits for the next change; returns empty if the subscription was closed. */
         Optional<Change> next() throws InterruptedException;
 
-        /** The same for so long at most; empty when the time is over, too. */
+        /** Waits for the next change; returns empty on timeout or if the subscription was closed. */
         Optional<Change> next(Duration timeout) throws InterruptedException;
 
         @Override
@@ -44,10 +45,10 @@ public interface AppliedState {
     }
 
     /**
-     * A step of the state.
+     * A change of the state.
      *
-     * @param state after it
-     * @param delta what may differ from the last step that the follower took
+     * @param state the state after the change
+     * @param delta the objects that may differ from the last change that the subscriber consumed
      */
     record Change(ClusterState state, StateDelta delta) {}
 }

@@ -9,43 +9,47 @@ import io.grpc.Metadata;
 import java.util.Optional;
 
 /**
- * Who makes a call. Handlers find it with {@link #current}.
+ * The authenticated identity behind a call. Handlers get it from {@link #current}.
  *
- * @param nodeId of a worker or manager; empty for the others
- * @param operator name in an operator's certificate; empty for the others, and for operators on a manager's machine
+ * @param nodeId the id of a worker or manager; empty for other callers
+ * @param operator the name in an operator's certificate; empty for other callers, and for local operators on a
+ *     manager's host
  */
 public record Caller(Kind kind, String nodeId, String operator) {
 
-    /** Header of a passed-on request: who made it, in the words of {@link Caller#header}. Believed only of managers. */
+    /**
+     * The header that identifies the original caller of a forwarded request, in the format of {@link #headerValue}.
+     * Trusted only from managers.
+     */
     public static final Metadata.Key<String> HEADER = Metadata.Key.of("mure-caller", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** What a caller is, and so which calls it may make. */
+    /** The kind of a caller, which determines the calls that it may make. */
     public enum Kind {
-        /** Showed no certificate. */
+        /** An anonymous caller, which presented no certificate. */
         NOBODY,
         /** A node with a worker's certificate. */
         WORKER,
         /** A node with a manager's certificate. */
         MANAGER,
-        /** An operator who may do everything: with a certificate that says so, or on a manager's machine. */
+        /** An operator with full access: either with an admin certificate, or local to a manager's host. */
         OPERATOR,
-        /** An operator with a certificate for looking only. */
+        /** An operator with a read-only certificate. */
         READER
     }
 
     public static final Caller NOBODY = new Caller(Kind.NOBODY, "");
 
-    /** Came through a door that only the operators of a manager's machine reach. */
+    /** A caller on a socket that only the operators of a manager's host can reach. */
     public static final Caller ON_THIS_MACHINE = new Caller(Kind.OPERATOR, "");
 
     public static final Context.Key<Caller> KEY = Context.keyWithDefault("mure-caller", NOBODY);
 
-    /** One without an operator's certificate. */
+    /** Creates a caller without an operator name. */
     public Caller(Kind kind, String nodeId) {
         this(kind, nodeId, "");
     }
 
-    /** Whom an accepted certificate names. */
+    /** Returns the caller for the identity in a verified certificate. */
     public static Caller of(PeerIdentity identity) {
         return switch (identity) {
             case NodeIdentity node -> new Caller(switch (node.role()) {
@@ -59,7 +63,7 @@ public record Caller(Kind kind, String nodeId, String operator) {
         };
     }
 
-    /** For refusals and logs. */
+    /** Returns a description for error messages and logs. */
     public String words() {
         return switch (kind) {
             case NOBODY -> "nobody";
@@ -70,39 +74,39 @@ public record Caller(Kind kind, String nodeId, String operator) {
         };
     }
 
-    /** Who makes the call that the current thread serves; nobody if it serves none. */
+    /** Returns the caller of the call that the current thread is serving; {@link #NOBODY} outside a call. */
     public static Caller current() {
         return KEY.get();
     }
 
-    /** Whether it is that node, as its certificate says. */
+    /** True if the caller is authenticated as this node. */
     public boolean isNode(String id) {
         return (kind == Kind.WORKER || kind == Kind.MANAGER) && nodeId.equals(id);
     }
 
-    /** The same node with a worker's rights. */
+    /** Returns the same node with only a worker's permissions. */
     public Caller asWorker() {
         return new Caller(Kind.WORKER, nodeId);
     }
 
-    /** What the certificate lets a node be. */
+    /** Returns the role that the node's certificate grants. */
     public NodeRole role() {
         return kind == Kind.MANAGER ? NodeRole.MANAGER : NodeRole.WORKER;
     }
 
-    /** As one door names the caller to another. */
+    /** Returns the value of {@link #HEADER} with which one server identifies the caller to another. */
     public String header() {
         return kind + " " + (isOperator() ? operator : nodeId);
     }
 
-    /** The headers that name it to a door that believes them. */
+    /** Returns metadata that identifies the caller to a server that trusts the header. */
     public Metadata headers() {
         Metadata headers = new Metadata();
         headers.put(HEADER, header());
         return headers;
     }
 
-    /** Reads {@link #header}. */
+    /** Parses the output of {@link #headerValue}; returns empty if it is malformed. */
     public static Optional<Caller> ofHeader(String text) {
         int space = text.indexOf(' ');
         try {

@@ -8,26 +8,29 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The state that a read is answered from. */
+/** Provides the state from which reads are served. */
 public interface ClusterReads {
 
     /**
-     * A state that reflects every write that was acknowledged before this call.
+     * Returns a state that reflects every write that was acknowledged before this call.
      *
-     * @throws StatusException UNAVAILABLE if no leader confirmed it in time
+     * @throws StatusException UNAVAILABLE if no leader confirmed the read in time
      */
     ClusterState linearizable(Duration timeout) throws StatusException, InterruptedException;
 
-    /** What this manager has applied. */
+    /** Returns the state that this manager has applied, which may be stale. */
     ClusterState stale();
 
-    /** The state clock now. */
+    /** Returns the current state clock. */
     long nowMillis();
 
-    /** Wall time since when this manager knows no leader, which is how old {@link #stale} may be; empty while it knows one. */
+    /**
+     * Returns the wall-clock time since which this manager has had no known leader, which indicates how old
+     * {@link #stale} may be; empty while a leader is known.
+     */
     Optional<Instant> leaderlessSince();
 
-    /** The state for the wanted freshness. */
+    /** Returns the state at the requested consistency. */
     default ClusterState read(Consistency consistency, Duration timeout) throws StatusException, InterruptedException {
         return switch (consistency) {
             case CONSISTENCY_LINEARIZABLE -> linearizable(timeout);

@@ -9,21 +9,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The network that each stack gets for its services, whether they need it or not. Where no node can take part in
- * networks, as with plain processes, they would wait for it for ever, and run without it instead.
+ * The network that every stack gets for its services, whether or not they need it. If no node supports networks, as
+ * with the process runtime, the services would wait for it forever, so they run without it instead.
  *
- * @param name of the network; empty if the service has no such attachment
+ * @param name the network's name; empty if the service is not attached to it
  */
 public record DefaultNetwork(Optional<String> name) {
 
-    /** That of a service. */
+    /** Returns the default network of a service. */
     public static DefaultNetwork of(ServiceSpec spec) {
         return new DefaultNetwork(StackLabel.in(spec.getLabelsList())
                 .map(stack -> stack + "_default")
                 .filter(TaskNetworks.of(spec.getTask())::contains));
     }
 
-    /** This one if the service has to do without it, else none. */
+    /**
+     * Returns this network if no node supports networks, so that the service has to run without it; otherwise returns
+     * no network.
+     */
     public DefaultNetwork ifMissingOn(Collection<Node> nodes) {
         return new DefaultNetwork(name.filter(_ -> !nodes.isEmpty() && nodes.stream()
                 .map(Node::getDescription)
@@ -42,7 +45,7 @@ public record DefaultNetwork(Optional<String> name) {
         return without.build();
     }
 
-    /** For the user, if there is something to say. */
+    /** Returns the warning for the user; empty if there is no network to drop. */
     public List<String> warning() {
         return name.map(network -> network
                 + ": no node can take part in networks, so the services of this stack don't find each other by name")

@@ -10,16 +10,16 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * How fresh an answer is, in the words of the API.
+ * The freshness of a response, as the API reports it.
  *
- * @param stale it is this manager's own state, which may be old
- * @param staleness how old it may be; empty for one that is not stale
+ * @param stale true if the response is from this manager's local state, which may be out of date
+ * @param staleness how old the state may be; empty unless the response is stale
  */
 public record Freshness(boolean stale, Staleness staleness) {
 
     public static final Freshness LINEARIZABLE = new Freshness(false, Staleness.getDefaultInstance());
 
-    /** Of an answer from this manager's own state. */
+    /** Returns the freshness of a response from this manager's local state. */
     public static Freshness stale(Optional<Instant> leaderlessSince) {
         Staleness.Builder staleness = Staleness.newBuilder();
         leaderlessSince.ifPresent(since -> staleness.setNoLeaderSince(
@@ -28,9 +28,9 @@ public record Freshness(boolean stale, Staleness staleness) {
     }
 
     /**
-     * Of a message of a stream, which follows the leader's state as long as there is one.
+     * Returns the freshness of a stream message, which is current as long as there is a leader.
      *
-     * @param quorumLost names who does not answer, if no leader is possible
+     * @param quorumLost the message that names the unresponsive managers, if quorum is lost
      */
     public static Freshness ofStream(Optional<Instant> leaderlessSince, Optional<String> quorumLost) {
         return leaderlessSince.isEmpty() && quorumLost.isEmpty()
@@ -41,7 +41,7 @@ public record Freshness(boolean stale, Staleness staleness) {
     }
 
     /**
-     * Says in an answer of which state and moment it is, and how old that may be.
+     * Sets the state index, time and staleness fields of a response, as far as it has them.
      *
      * @param nowMillis the state clock
      */
@@ -52,7 +52,7 @@ public record Freshness(boolean stale, Staleness staleness) {
         set(stamped, "now", StateTime.wallTime(state, nowMillis));
         set(stamped, "stale", stale);
         set(stamped, "staleness", staleness);
-        @SuppressWarnings("unchecked") // A builder builds what it was made of.
+        @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
         R whole = (R) stamped.build();
         return whole;
     }

@@ -11,15 +11,15 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Adds to the answers of gRPC's health service, which know only one word, why this manager can't serve: as trailer
- * {@code mure-not-ready}. Who shows no certificate does not learn it, for it names managers and their addresses.
+ * Adds the reason why this manager cannot serve to gRPC health responses, which carry only a status, as the trailer
+ * {@code mure-not-ready}. Anonymous callers do not get the reason, because it names managers and their addresses.
  */
 public final class HealthReasonInterceptor implements ServerInterceptor {
 
     static final Metadata.Key<String> NOT_READY =
             Metadata.Key.of("mure-not-ready", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** What a header can't hold. */
+    /** Characters that are not allowed in a header. */
     private static final Pattern NOT_ASCII = Pattern.compile("[^\\x20-\\x7e]");
 
     private final Supplier<Optional<String>> obstacle;

@@ -16,9 +16,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Makes a repeated request harmless: a request id that was decided before gets the first answer again, and one that may have been
- * forgotten since is refused. So is one that comes with another request: its sender would take the first answer for the second's. The
- * record's id carries the method, so that an id used for two methods means two requests.
+ * Makes a request safe to retry. A request id that was already decided gets the original response, and an id whose
+ * record may have been pruned is rejected. An id that is reused for a different request is also rejected, because the
+ * client would mistake the first response for the second. Records are keyed by method and id, so the same id on two
+ * methods identifies two requests.
  */
 public final class IdempotentRequest<R extends Message> implements Decision<R> {
 
@@ -32,21 +33,21 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
     private final String author;
 
     /**
-     * A request with its decision.
+     * Wraps the decision for a request.
      *
-     * @param request with a {@link RequestId} in its field {@code request}
+     * @param request a message with a {@link RequestId} in its {@code request} field
      */
     public <Q extends Message> IdempotentRequest(MethodDescriptor<Q, R> method, Q request, Decision<R> decision) {
         this.method = name(method);
         this.id = idOf(request);
-        // Here and not when it is decided, which is on the leader's one thread.
+        // Computed here and not in decide, which runs on the single leader thread.
         this.digest = id.getId().isEmpty() ? ByteString.EMPTY : digestOf(request);
         this.answers = method.getResponseMarshaller();
         this.decision = decision;
         this.author = Caller.current().equals(Caller.NOBODY) ? "" : Caller.current().words();
     }
 
-    /** Whether a request of that id was decided before, and its answer is still known. */
+    /** True if a request with this id was already decided and its response is still recorded. */
     public static <Q extends Message> boolean answered(ClusterState pending, MethodDescriptor<Q, ?> method, Q request) {
         RequestId id = idOf(request);
         return !id.getId().isEmpty() && pending.request(key(name(method), id)).isPresent();

@@ -2,14 +2,20 @@ package dev.mure.manager.api.common;
 
 import java.util.Optional;
 
-/** Who leads, as far as this manager knows. A port: {@code raft} knows. Answers may be old when they arrive. */
+/**
+ * This manager's view of the leadership. A port, implemented on top of {@code raft}. Results may be stale by the time
+ * they are returned.
+ */
 public interface KnownLeader {
 
-    /** Node id of the leader; empty while none is known. */
+    /** Returns the leader's node id; empty while no leader is known. */
     Optional<String> leaderId();
 
     long term();
 
-    /** Whether this manager, leading, hears from that manager; anything while it does not lead. */
+    /**
+     * True if this manager, as leader, is in contact with the given manager. Undefined while this manager is not the
+     * leader.
+     */
     boolean hears(String nodeId);
 }

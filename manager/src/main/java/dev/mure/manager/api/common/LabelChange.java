@@ -7,14 +7,14 @@ import dev.mure.v1.Label;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Labels as a user changes them: what is to go goes first, then the others are added. */
+/** A user's change to a set of labels. Removals are applied before additions. */
 public record LabelChange(List<String> removed, List<Label> added) {
 
     /**
-     * What they are afterwards, ordered by key.
+     * Returns the resulting labels, ordered by key.
      *
-     * @param owner whose they are, for messages
-     * @throws RejectedException if one is none, one that is to go is not there, or there are too many
+     * @param owner the labelled object, for messages
+     * @throws RejectedException if a label is invalid, a label to remove is absent, or there would be too many labels
      */
     public List<Label> applyTo(String owner, List<Label> present) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.checkLabels("label-add", added));

@@ -7,32 +7,35 @@ import dev.mure.v1.AdmitManagerRequest;
 import java.time.Duration;
 import java.util.List;
 
-/** The Raft group that this manager belongs to. A port: {@code raft} implements it. */
+/** The Raft group that this manager belongs to. A port, implemented on top of {@code raft}. */
 public interface Membership {
 
-    /** The group's UUID. */
+    /** Returns the group's UUID. */
     String groupId();
 
-    /** The Raft id of this member. */
+    /** Returns the Raft id of this member. */
     String peerId();
 
-    /** The term of this member; never one that it might go back from. */
+    /** Returns this member's term, which never decreases afterwards. */
     long term();
 
-    /** Makes a running, empty member a voter and lists it as a manager, when it is caught up. Leader only. */
+    /** Makes a running, empty member a voter once it has caught up, and lists it as a manager. Leader only. */
     void admit(AdmitManagerRequest request, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
 
-    /** The Raft members of a node that have a vote: one if it is a manager, none otherwise, more in the midst of a change. */
+    /**
+     * Returns the Raft ids of a node's voting members: one for a manager, none for other nodes, and several during a
+     * membership change.
+     */
     List<String> votersOf(String nodeId);
 
-    /** Whether a Raft member has a vote. */
+    /** True if the Raft member is a voter. */
     boolean votes(String raftPeerId);
 
     /**
-     * Takes a member out of the voters. Done at once if it is none. Leader only.
+     * Removes a member from the voters. A no-op if it is not a voter. Leader only.
      *
-     * @throws RejectedException if the others could not go on without it; nothing changed
+     * @throws RejectedException if the remaining voters would have no quorum; nothing is changed
      */
     void release(String raftPeerId, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;

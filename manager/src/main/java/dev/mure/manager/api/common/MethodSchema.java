@@ -4,7 +4,7 @@ import com.google.protobuf.Descriptors;
 import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 
-/** The way from gRPC's description of a method to that of the schema. */
+/** Maps a gRPC method descriptor to its protobuf descriptor. */
 public final class MethodSchema {
 
     private MethodSchema() {}

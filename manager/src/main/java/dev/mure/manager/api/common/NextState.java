@@ -7,7 +7,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
 import java.util.List;
 
-/** What the state will be after a decision's own mutations. */
+/** Computes the state that results from a decision's own mutations. */
 public final class NextState {
 
     private NextState() {}
@@ -22,7 +22,10 @@ public final class NextState {
                         .build()).state();
     }
 
-    /** The state index that an answer names: that of the next transaction, or of what is there if nothing changes. */
+    /**
+     * Returns the state index to report in a response: that of the next transaction, or the current index if there are
+     * no mutations.
+     */
     public static long index(ClusterState pending, List<Mutation> mutations) {
         return pending.index() + (mutations.isEmpty() ? 0 : 1);
     }

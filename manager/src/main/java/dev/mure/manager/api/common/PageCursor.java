@@ -13,14 +13,15 @@ import java.util.Base64;
 import java.util.Comparator;
 
 /**
- * Where an element stands in a list that clients get: by name, then id; tasks by those of their service, then slot, the newest first. It
- * depends on the element alone, so a list goes on behind it whatever has come or gone meanwhile.
+ * The position of an element in a paginated list. Elements are ordered by name, then id; tasks by their service's name
+ * and id, then by slot, newest first. The position depends only on the element, so pagination resumes after it
+ * regardless of concurrent additions and removals.
  *
- * @param created the larger the newer
+ * @param createdVersion larger for newer tasks
  */
 public record PageCursor(String name, String id, int slot, long created, String taskId) implements Comparable<PageCursor> {
 
-    /** Tasks without a service come last. */
+    /** Tasks without a service sort last. */
     private static final Comparator<PageCursor> ORDER = Comparator.comparing((PageCursor place) -> place.id().isEmpty())
             .thenComparing(PageCursor::name)
             .thenComparing(PageCursor::id)
@@ -32,7 +33,7 @@ public record PageCursor(String name, String id, int slot, long created, String 
         return new PageCursor(name, id, 0, 0, "");
     }
 
-    /** That of a task of this service. */
+    /** Returns the cursor of a task of this service. */
     public PageCursor task(Task task) {
         return new PageCursor(name, id, task.getSlot(), task.getMeta().getCreatedVersion(), task.getId());
     }
@@ -42,7 +43,7 @@ public record PageCursor(String name, String id, int slot, long created, String 
         return ORDER.compare(this, other);
     }
 
-    /** As clients hand it back. */
+    /** Encodes the cursor as the page token that clients send back. */
     String token() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {

@@ -3,10 +3,10 @@ package dev.mure.manager.api.common;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.InvalidSpecException;
 
-/** Refuses requests that are wrong in themselves. */
+/** Validation helpers that reject invalid requests. */
 public final class RequestChecks {
 
-    /** A check of a spec or a part of one. */
+    /** Validates a spec or a part of one. */
     @FunctionalInterface
     public interface SpecCheck {
         void run() throws InvalidSpecException;

@@ -13,29 +13,29 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * What a client gets of a list: all of it, or a page.
+ * The part of a list that is returned to a client: the whole list, or one page.
  *
- * @param next token for the next page; empty after the last
+ * @param nextToken the token for the next page; empty on the last page
  */
 public record ResultPage<V extends Message>(List<V> elements, String next) {
 
-    /** Leaves room for what is around the list. */
+    /** Leaves space for the rest of the response. */
     private static final int MAX_BYTES = Limits.MESSAGE_BYTES - (64 << 10);
 
     /**
-     * Which page a client asks for.
+     * The page that a client requests.
      *
-     * @param size most elements; 0 = all
-     * @param token of the page before; empty = from the beginning
+     * @param size the maximum number of elements; 0 for all
+     * @param token the token from the previous page; empty for the first page
      */
     public record Wanted(int size, String token) {}
 
     private record Placed<T>(PageCursor place, T element) {}
 
     /**
-     * Puts a list in order and cuts out what is wanted.
+     * Sorts a list and returns the requested page.
      *
-     * @param view makes what is shown of an element
+     * @param view converts an element to its API representation
      */
     public static <T, V extends Message> ResultPage<V> of(Stream<T> list, Function<T, PageCursor> place, Function<T, V> view,
             Wanted wanted) throws RejectedException {

@@ -11,13 +11,14 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
 
-/** Tells whether managers that applied the same have the same. */
+/** Hashes the state, to verify that managers that applied the same entries have identical state. */
 public final class StateDigest {
 
     private StateDigest() {}
 
     /**
-     * The SHA-256 of all that a snapshot of the state would hold, its index and clock too. Takes as long as writing one to memory.
+     * Returns the SHA-256 of everything that a snapshot of the state would contain, including its index and clock.
+     * Takes as long as writing a snapshot to memory.
      */
     public static ByteString of(ClusterState state) {
         MessageDigest digest = sha256();

@@ -17,18 +17,21 @@ import io.grpc.protobuf.ProtoUtils;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 
-/** The one place where outcomes become gRPC statuses, each with one line of text. */
+/** The single place that maps outcomes to gRPC statuses, each with a one-line description. */
 public final class Statuses {
 
-    /** Trailer of an answer from a manager that did nothing because it does not lead. */
+    /** The trailer that marks a response from a manager that did nothing because it is not the leader. */
     static final Metadata.Key<String> NOT_LEADING =
             Metadata.Key.of("mure-not-leading", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Trailer that names the (empty) message which says more of an error; the HTTP door passes it on as a detail. */
+    /**
+     * The trailer that names the type of an error's (empty) detail message. The HTTP server forwards it as an error
+     * detail.
+     */
     public static final Metadata.Key<String> DETAIL =
             Metadata.Key.of("mure-error-detail", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** Where gRPC clients look for details. */
+    /** The standard trailer for gRPC error details. */
     static final Metadata.Key<com.google.rpc.Status> DETAILS = Metadata.Key.of("grpc-status-details-bin",
             ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
 
@@ -51,7 +54,7 @@ public final class Statuses {
                 : described.asRuntimeException();
     }
 
-    /** Adds the message that says more of an error: in gRPC's own way, and by name. */
+    /** Adds an error detail to the trailers, both in the standard gRPC encoding and by type name. */
     private static Metadata detailed(Status status, Message detail, Metadata trailers) {
         trailers.put(DETAILS, com.google.rpc.Status.newBuilder()
                 .setCode(status.getCode().value())
@@ -62,7 +65,7 @@ public final class Statuses {
         return trailers;
     }
 
-    /** What else an error says. */
+    /** Returns the trailers of an error; empty if it has none. */
     public static Metadata trailers(Throwable error) {
         return Objects.requireNonNullElseGet(Status.trailersFromThrowable(error), Metadata::new);
     }
@@ -72,14 +75,17 @@ public final class Statuses {
                 .asRuntimeException(notTaken());
     }
 
-    /** What says, with UNAVAILABLE, that certainly nothing was done and another manager may do it. */
+    /**
+     * Returns the trailers that, with UNAVAILABLE, guarantee that the request had no effect and can be retried on
+     * another manager.
+     */
     public static Metadata notTaken() {
         Metadata trailers = new Metadata();
         trailers.put(NOT_LEADING, "1");
         return trailers;
     }
 
-    /** A removed node is refused whatever it asks, and need not ask anybody else. */
+    /** Returns the status for any request from a removed node. Retrying on another manager is pointless. */
     public static Status removed(String nodeId) {
         return Status.PERMISSION_DENIED.withDescription(removedLine(nodeId));
     }
@@ -88,13 +94,15 @@ public final class Statuses {
         return "node " + nodeId + " was removed from this cluster: to come back it needs an empty data directory";
     }
 
-    /** No leader is possible: nothing was done, and asking again soon does not help. */
+    /** Returns the error for a lost quorum: the request had no effect, and an immediate retry is pointless. */
     public static StatusException quorumLost(String line) {
         Status status = Status.UNAVAILABLE.withDescription(line);
         return status.asException(detailed(status, QuorumLost.getDefaultInstance(), notTaken()));
     }
 
-    /** Nothing can be done here, and asking again soon does not help; another manager may answer. */
+    /**
+     * Returns the error for a locked manager: an immediate retry here is pointless, but another manager may respond.
+     */
     public static StatusException locked(String line) {
         Status status = Status.UNAVAILABLE.withDescription(line);
         return status.asException(detailed(status, ManagerLocked.getDefaultInstance(), new Metadata()));
@@ -116,12 +124,12 @@ public final class Statuses {
         return Status.UNAVAILABLE.withDescription("this manager is stopping; try another").asRuntimeException();
     }
 
-    /** Whether the answer says that nothing was done for want of leadership. */
+    /** True if the response reports that the request had no effect because the manager is not the leader. */
     public static boolean saysNotLeading(Status status, Metadata trailers) {
         return status.getCode() == Status.Code.UNAVAILABLE && trailers.containsKey(NOT_LEADING);
     }
 
-    /** The line for a person, whatever went wrong. */
+    /** Returns a human-readable one-line message for any error. */
     public static String line(Throwable e) {
         Status status = Status.fromThrowable(e);
         String text = e instanceof StatusException || e instanceof StatusRuntimeException

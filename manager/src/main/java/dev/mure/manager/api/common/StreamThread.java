@@ -3,17 +3,23 @@ package dev.mure.manager.api.common;
 import io.grpc.Context;
 import java.util.concurrent.RejectedExecutionException;
 
-/** The thread of an answer that goes on for long. It may outlive the server, which waits for its calls only for a while. */
+/**
+ * Runs a long-lived streaming response on its own thread. The thread may outlive the server, which waits for its calls
+ * only for a limited time.
+ */
 public final class StreamThread {
 
     private StreamThread() {}
 
-    /** Starts one in the context of the present call. */
+    /** Starts a thread in the gRPC context of the current call. */
     public static void start(String name, Runnable work) {
         Thread.ofVirtual().name(name).start(Context.current().wrap(untilTheServerEnds(work)));
     }
 
-    /** To send anything fails so once the server's own threads have ended; then nobody is left who could be told. */
+    /**
+     * Ignores the exception that a send throws once the server's executors have shut down; there is no client left to
+     * notify.
+     */
     static Runnable untilTheServerEnds(Runnable work) {
         return () -> {
             try {

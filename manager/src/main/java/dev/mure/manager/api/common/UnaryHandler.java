@@ -8,14 +8,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.TimeoutException;
 
-/** Finds the answer to a call, blocking. */
+/** Computes the response to a unary call. May block. */
 @FunctionalInterface
 public interface UnaryHandler<R> {
 
     R find() throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException, StatusException,
             InterruptedException;
 
-    /** Answers a call with what is found, or says why there is nothing. */
+    /** Runs the handler, and sends its response or the status for its exception. */
     static <R> void answer(StreamObserver<R> out, UnaryHandler<R> answering) {
         R found;
         try {

@@ -1,6 +1,6 @@
 /**
- * What the other doors share: who calls, what a refusal is called in gRPC, pages and requests that are answered once, and the ports to the applied
- * state, to the leader and to its reports.
+ * Code shared by the API packages: caller identity, mapping of rejections to gRPC statuses, pagination, idempotent
+ * requests, and the ports to the applied state, the leader and agent reporting.
  */
 @NullMarked
 package dev.mure.manager.api.common;

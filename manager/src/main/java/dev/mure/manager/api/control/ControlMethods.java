@@ -28,33 +28,37 @@ import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Binds the methods of the Control API to what does them. A write is a decision of the leader, a read is answered from this manager's own state.
- * Behind {@link LeaderForwarding} writes come here only where this manager leads. Handlers block; they run on virtual threads.
+ * Binds the methods of the Control API to their handlers. A write is decided by the leader; a read is served from this
+ * manager's local state. Behind {@link LeaderForwarding}, writes arrive here only if this manager is the leader.
+ * Handlers block, and run on virtual threads.
  */
 public final class ControlMethods {
 
-    /** The methods about one subject. */
+    /** A group of related methods. */
     public interface Subject {
         void addTo(ControlMethods methods);
     }
 
-    /** Makes a decision out of a request, and of what has to be found out first, beside the leader's thread. */
+    /**
+     * Builds the decision for a write request. Runs outside the leader thread, so it can first gather any data that the
+     * decision needs.
+     */
     public interface Preparation<Q, R> {
         Decision<R> decision(Q request)
                 throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
     }
 
-    /** Makes an answer out of a state. What it says of the state and its age is filled in. */
+    /** Builds the response to a read from a state. The state index and staleness fields are filled in afterwards. */
     public interface View<Q, R> {
         R of(Q request, ClusterState state) throws RejectedException, InterruptedException;
     }
 
-    /** Makes a page of a list. */
+    /** Builds one page of a list. */
     public interface Listing<Q, V extends Message> {
         ResultPage<V> of(Q request, ClusterState state) throws RejectedException, InterruptedException;
     }
 
-    /** Finds an answer in its own way. */
+    /** Computes a response without the standard read or write handling. */
     public interface Search<Q, R> {
         R find(Q request) throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException,
                 StatusException, InterruptedException;
@@ -71,9 +75,9 @@ public final class ControlMethods {
     }
 
     /**
-     * The whole API.
+     * Builds the complete service definition.
      *
-     * @throws IllegalStateException if nobody does one of its methods
+     * @throws IllegalStateException if a method has no handler
      */
     public static ServerServiceDefinition of(Decisions decisions, ClusterReads reads, Subject... subjects) {
         ControlMethods methods = new ControlMethods(decisions, reads);
@@ -83,7 +87,7 @@ public final class ControlMethods {
         return methods.service.build();
     }
 
-    /** A request that is repeated with its id gets the first one's answer. */
+    /** Binds a write. A retry with the same request id gets the original response. */
     public <Q extends Message, R extends Message> void write(MethodDescriptor<Q, R> method,
             Preparation<Q, R> preparation) {
         answer(method, request -> decisions.commit(
@@ -105,7 +109,7 @@ public final class ControlMethods {
         });
     }
 
-    /** A read whose answers have a list as their first field, and say where the next page begins. */
+    /** Binds a paginated read, whose response has the list as its first field and a {@code next_page_token}. */
     public <Q extends Message, R extends Message, V extends Message> void list(MethodDescriptor<Q, R> method,
             Listing<Q, V> listing) {
         R empty = prototype(method);
@@ -114,7 +118,7 @@ public final class ControlMethods {
         FieldDescriptor next = type.findFieldByName("next_page_token");
         read(method, (request, state) -> {
             ResultPage<V> page = listing.of(request, state);
-            @SuppressWarnings("unchecked") // A builder builds what it was made of.
+            @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
             R answer = (R) empty.newBuilderForType().setField(elements, page.elements()).setField(next, page.next())
                     .build();
             return answer;
@@ -134,7 +138,7 @@ public final class ControlMethods {
         service.addMethod(method, handler);
     }
 
-    /** Requests without a choice want the newest state. */
+    /** Returns the requested consistency; linearizable for requests without that field. */
     private static Consistency consistency(Message request) {
         FieldDescriptor field = request.getDescriptorForType().findFieldByName("consistency");
         return field == null

@@ -20,12 +20,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** What is not as wanted. It is asked for when something is wrong, so it is answered without a leader too. */
+/**
+ * Handles Explain, which reports why the cluster has not converged. It is called when something is wrong, so it also
+ * works without a leader.
+ */
 public final class ExplainCalls implements ControlMethods.Subject {
 
-    /** More is no explanation any more. */
+    /** A longer list would no longer be helpful. */
     private static final int MOST = 50;
-    /** Elections are over by then. */
+    /** Long enough for an election to finish. */
     private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
 
     private final ClusterReads reads;
@@ -33,9 +36,9 @@ public final class ExplainCalls implements ControlMethods.Subject {
     private final Quorum quorum;
 
     /**
-     * Those of one manager.
+     * Creates the handler.
      *
-     * @param stateClock the state clock in milliseconds
+     * @param stateClock supplies the state clock in milliseconds
      */
     public ExplainCalls(ClusterReads reads, LongSupplier stateClock, Quorum quorum) {
         this.reads = reads;
@@ -57,7 +60,7 @@ public final class ExplainCalls implements ControlMethods.Subject {
         });
     }
 
-    /** Empty if no leader confirms it soon. */
+    /** Returns the result of a linearizable read; empty if no leader confirms it soon. */
     private Optional<ClusterState> current() throws StatusException, InterruptedException {
         Duration left = LeaderForwarding.timeLeft().dividedBy(2);
         try {

@@ -19,19 +19,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Says what a request would do, from the state that the next decision would see. Only taking that state is a matter of the leader's
- * thread; the work is done beside it: one plan at a time and on a thread of its own, for it computes without ever waiting, and would
- * keep others from running.
+ * Predicts the effect of a request from the state that the next decision would see. Only capturing that state runs on
+ * the leader thread. Plans are computed one at a time, each on its own platform thread, because they are CPU-bound and
+ * would starve other threads.
  */
 public final class Forecaster {
 
-    /** A plan that takes longer is given as far as it got. */
+    /** A plan that takes longer is returned incomplete. */
     private static final Duration LONGEST = Duration.ofSeconds(2);
 
     /**
-     * A decision that is not made.
+     * The result of a decision that is not committed.
      *
-     * @param state before it
+     * @param state the state before the decision
      */
     public record Trial<A>(ClusterState state, long nowMillis, DecisionResult<A> decided) {}
 
@@ -45,9 +45,9 @@ public final class Forecaster {
     }
 
     /**
-     * Tries a decision.
+     * Evaluates a decision without committing it.
      *
-     * @throws RejectedException if it would be refused, for the same reason
+     * @throws RejectedException if the real request would be rejected, with the same reason
      */
     public <A> Trial<A> trial(Decision<A> decision)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
@@ -57,9 +57,9 @@ public final class Forecaster {
     }
 
     /**
-     * Looks ahead when it is its turn.
+     * Computes a plan as soon as no other plan is running.
      *
-     * @param plan is given what says whether it may go on
+     * @param plan receives a supplier that returns false when the plan has to stop
      */
     public <R> R ahead(Function<BooleanSupplier, R> plan) throws InterruptedException {
         if (!turns.tryAcquire(LeaderForwarding.timeLeft().toMillis(), TimeUnit.MILLISECONDS)) {

@@ -9,12 +9,12 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Looks at what explanations need and no state has. */
+/** Collects the observations that explanations need but that are not in the replicated state. */
 public final class ManagerObserver {
 
     private ManagerObserver() {}
 
-    /** As this manager sees them now. */
+    /** Returns this manager's current observations. */
     public static ManagerObservations of(Quorum quorum, ClusterState state) {
         Map<String, Instant> silent = new HashMap<>();
         for (Node node : state.nodes()) {

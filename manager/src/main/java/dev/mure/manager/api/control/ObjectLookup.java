@@ -18,14 +18,17 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds what a user means by a word: the exact id, else the exact name, else the one id that begins so. Refuses what means nothing, or several. */
+/**
+ * Resolves a user's reference to an object: by exact id, then by exact name, then by unique id prefix. Rejects
+ * references that are unknown or ambiguous.
+ */
 public final class ObjectLookup {
 
     private static final int NODES_SHOWN = 5;
 
     private ObjectLookup() {}
 
-    /** Never one that was removed. */
+    /** Resolves a service, ignoring removed ones. */
     public static Service service(ClusterState state, String reference) throws RejectedException {
         return one("service", reference,
                 state.service(reference).filter(service -> !service.getRemoved())
@@ -33,7 +36,7 @@ public final class ObjectLookup {
                 state.services().stream().filter(service -> !service.getRemoved()), Service::getId);
     }
 
-    /** A revision by its number. */
+    /** Returns the revision with this number. */
     public static Revision revision(ClusterState state, Service service, long number) throws RejectedException {
         return state.revision(service.getId(), number)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, "service " + service.getName()
@@ -41,7 +44,7 @@ public final class ObjectLookup {
                         + keptRevisions(state, service)));
     }
 
-    /** The numbers of the revisions that are kept. */
+    /** Formats the numbers of the retained revisions. */
     public static String keptRevisions(ClusterState state, Service service) {
         return state.revisionsOf(service.getId())
                 .stream()
@@ -49,32 +52,32 @@ public final class ObjectLookup {
                 .collect(Collectors.joining(", "));
     }
 
-    /** Of a secret or config an older version only if its id was given. */
+    /** Resolves a named object. An older version of a secret or config is found only by its id. */
     public static NamedObject object(ClusterState state, KindCase kind, String reference) throws RejectedException {
         return one(FileReference.word(kind), reference, exact(state, kind, reference),
                 state.objects(kind).stream().filter(ObjectLookup::isVisible), NamedObject::getId);
     }
 
-    /** The present version of a secret or config. */
+    /** Resolves a secret or config to its current version. */
     public static NamedObject newest(ClusterState state, KindCase kind, String reference) throws RejectedException {
         NamedObject found = object(state, kind, reference);
         return state.objectNamed(kind, found.getName()).orElse(found);
     }
 
-    /** That of this id, else of this name. */
+    /** Returns the object with exactly this id, or else this name. */
     public static Optional<NamedObject> exact(ClusterState state, KindCase kind, String reference) {
         return state.object(reference).filter(object -> object.getKindCase() == kind && isVisible(object))
                 .or(() -> state.objectNamed(kind, reference));
     }
 
-    /** A removed network is kept only for its stopping tasks. */
+    /** Hides a removed network, which is retained only for its stopping tasks. */
     private static boolean isVisible(NamedObject object) {
         return !object.hasNetwork() || !object.getSuperseded();
     }
 
     /**
-     * A node that left or lost its directory and joined again is listed twice under its name until the old entry is removed: the name means the one
-     * that is there.
+     * Resolves a node. A node that left or lost its data directory and then rejoined is listed twice under its name
+     * until the old entry is removed; the name then refers to the live entry.
      */
     public static Node node(ClusterState state, String reference) throws RejectedException {
         List<Node> meant = nodes(state, reference);
@@ -82,7 +85,7 @@ public final class ObjectLookup {
         return single(there.size() == 1 ? there : meant, reference);
     }
 
-    /** For what can't be taken back: a name that several have does not say which. */
+    /** Resolves a node for an irreversible operation: a name that several nodes share is rejected as ambiguous. */
     public static Node onlyNode(ClusterState state, String reference) throws RejectedException {
         return single(nodes(state, reference), reference);
     }
@@ -142,7 +145,7 @@ public final class ObjectLookup {
                 kind + ' ' + plain(reference) + " is ambiguous (" + matches + " matches found)" + advice);
     }
 
-    /** Docker prints the word bare; whatever does not look like one is quoted. */
+    /** Formats a reference for a message: unquoted like Docker, unless it is not a plain word. */
     public static String plain(String reference) {
         return SpecValidation.plain(reference);
     }

@@ -14,23 +14,24 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The stored record of how a client of Docker's API wrote a spec. The task template's part is kept in the revision, so that it follows a rollback.
+ * The stored record of how a Docker API client wrote a spec. The task template's part is stored in the revision, so
+ * that it follows a rollback.
  */
 public record SentFields(List<SentField> fields) {
 
     public static final SentFields NONE = new SentFields(List.of());
 
-    /** The record of a service with one of its revisions. */
+    /** Returns the record of a service combined with that of one of its revisions. */
     public static SentFields of(Service service, Optional<Revision> revision) {
         return new SentFields(Stream.concat(service.getSentFieldsList().stream(),
                 revision.stream().flatMap(one -> one.getSentFieldsList().stream())).toList());
     }
 
     /**
-     * The record of a request.
+     * Computes the record for a request.
      *
      * @param requested the request's spec, to which {@code sent} is relative
-     * @param stored the same spec, settled and complete
+     * @param stored the same spec after resolving references and applying defaults
      */
     public static SentFields of(ClusterState state, ServiceSpec requested, SentSpec sent, ServiceSpec stored) {
         SpecJson json = SpecJson.of(requested, 0).with(sent.getFieldsList())
@@ -41,13 +42,13 @@ public record SentFields(List<SentField> fields) {
                 Stream.of(complete.imageOf(json))).toList());
     }
 
-    /** A swarm replaces a network's name with its id. A network that the service runs without is not shown. */
+    /** Swarm replaces a network's name with its id. A network that the service runs without is not shown. */
     private static Optional<String> shownTarget(ClusterState state, ServiceSpec stored, String target) {
         Optional<String> id = ObjectLookup.exact(state, NamedObject.KindCase.NETWORK, target).map(NamedObject::getId);
         return id.isEmpty() ? Optional.of(target) : id.filter(TaskNetworks.of(stored.getTask())::contains);
     }
 
-    /** The record without the image, whose digest is out of date. */
+    /** Returns the record without the image, whose digest is out of date. */
     public SentFields withoutImage() {
         return new SentFields(fields.stream().filter(field -> !SpecJson.isImage(field)).toList());
     }

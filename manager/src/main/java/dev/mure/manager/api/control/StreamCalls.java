@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The calls about what runs: logs, commands, connections. */
+/** Handles the streaming calls to tasks: logs, exec and port forwarding. */
 public final class StreamCalls implements ControlMethods.Subject {
 
     private final AppliedState state;
@@ -76,7 +76,10 @@ public final class StreamCalls implements ControlMethods.Subject {
                 .toList();
     }
 
-    /** By the name of its slot, its id, or how that begins; services come first. */
+    /**
+     * Resolves a task by id, slot name or id prefix. Returns empty if the target is a service's exact name or id, which
+     * takes precedence.
+     */
     private static Optional<Task> task(ClusterState state, String target) throws RejectedException {
         RequestChecks.require(!target.isEmpty(), "target: say which service or task");
         if (state.task(target).isPresent() || state.serviceByName(target).isPresent()
@@ -101,7 +104,7 @@ public final class StreamCalls implements ControlMethods.Subject {
         }
     }
 
-    /** Of a service the task that has run for longest. */
+    /** Resolves the target to a running task. For a service, picks the task that has been running longest. */
     private static Task running(ClusterState state, String target) throws RejectedException {
         Optional<Task> one = task(state, target);
         if (one.isPresent()) {

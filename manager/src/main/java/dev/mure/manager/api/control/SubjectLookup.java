@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds the service, node, stack or task that a user means by a word: by id or name, else by the beginning of an id. */
+/** Resolves a user's reference to a service, node, stack or task: by id or name, otherwise by id prefix. */
 public final class SubjectLookup {
 
-    /** Something that can be explained. */
+    /** An object that can be explained. */
     public interface Subject {
         List<Explanation> explain(Explanations explanations);
     }
@@ -26,9 +26,10 @@ public final class SubjectLookup {
     private SubjectLookup() {}
 
     /**
-     * Of several kinds with that name the service is meant, then the node, then the stack.
+     * Resolves a reference. If objects of several kinds have that name, a service takes precedence, then a node, then a
+     * stack.
      *
-     * @throws RejectedException if there is nothing, or more than one thing
+     * @throws RejectedException if the reference is unknown or ambiguous
      */
     public static Subject find(ClusterState state, String reference) throws RejectedException {
         RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, stack, node or task");

@@ -8,12 +8,15 @@ import dev.mure.v1.Task;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** Finds the task that a user means by the name of its slot, as lists show it. */
+/** Resolves a task by its slot name, as shown in listings. */
 final class TaskLookup {
 
     private TaskLookup() {}
 
-    /** The one of {@code web.2} that runs, else the newest; the task's id may stand behind it, as in a container's name. */
+    /**
+     * Returns the running task of a slot such as {@code web.2}, otherwise its newest task. The slot name may be
+     * followed by a task id, as in a container name.
+     */
     static Optional<Task> bySlot(ClusterState state, String reference) {
         return state.services()
                 .stream()

@@ -1,4 +1,7 @@
-/** The Control API: what operators ask for. Each method is bound to what does it in the room of its subject; here is what they share. */
+/**
+ * The Control API, which operators call. Each subpackage binds the methods for its subject to their handlers; this
+ * package has the shared code.
+ */
 @NullMarked
 package dev.mure.manager.api.control;
 

@@ -47,16 +47,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One agent's session, on a virtual thread of its own from the first message to the last. The thread sleeps until somebody wakes
- * it, then looks at everything there is to do.
+ * The session of one agent, which runs on its own virtual thread from the first message to the last. The thread sleeps
+ * until it is woken, then checks for all pending work.
  */
 final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
 
     private static final Duration OWN_STATE = Duration.ofSeconds(5);
-    /** Texts of a status are for people, and many statuses must fit into one transaction. */
+    /** Status messages are only for display, and many statuses must fit into one transaction. */
     private static final int MAX_TEXT = 2_000;
 
-    /** How far it got; decides how long the agent may be silent. */
+    /** The progress of the session, which determines how long the agent may be silent. */
     enum Phase {
         OPENING, SERVING
     }
@@ -83,7 +83,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private List<String> managersSent = List.of();
     private Optional<NodeStanding> standingSent = Optional.empty();
     private RouteCache.Edition edition = RouteCache.Edition.NONE;
-    /** When all of the node's tasks were last compared, and with the state of which index. */
+    /** Time and state index of the last full comparison of the node's tasks. */
     private long comparedNanos;
     private long comparedIndex;
     private long routesSent;
@@ -111,7 +111,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         return nodeId;
     }
 
-    /** Whether it was opened with the same node's certificate as another. */
+    /** True if both sessions were opened with a certificate of the same node. */
     boolean isFrom(AgentSession other) {
         return caller.nodeId().equals(other.caller.nodeId());
     }
@@ -120,7 +120,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         return phase;
     }
 
-    /** When the agent was last heard of. */
+    /** Returns the time of the agent's last message. */
     long heardNanos() {
         return heardNanos.get();
     }
@@ -130,13 +130,13 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         wakes.release();
     }
 
-    /** Whatever its agent was told may be otherwise now. */
+    /** Requests a full comparison, because anything sent to the agent may have changed. */
     void anythingChanged() {
         unseen.everything();
         wake();
     }
 
-    /** These tasks of its node changed or were forgotten on the way to that state. */
+    /** Records that these tasks of the node were changed or deleted by the transition to {@code state}. */
     void tasksChanged(ClusterState state, Collection<String> taskIds) {
         unseen.tasks(state, taskIds);
         wake();
@@ -153,7 +153,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         end(Status.CANCELLED.withDescription(why));
     }
 
-    /** Ends the session; the first reason stands. Any thread. */
+    /** Ends the session; the first status wins. Thread-safe. */
     void end(Status status) {
         ending.compareAndSet(null, status);
         wake();
@@ -164,7 +164,10 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         return ending.get() != null;
     }
 
-    /** Whether its agent ended it, or the machine for an agent that died: it did not just fall silent, and nobody sent it away. */
+    /**
+     * True if the agent closed the stream, or its host did after the agent died. False if the agent only went silent or
+     * the manager ended the session.
+     */
     boolean endedByAgent() {
         return endingStatus().getCode() == Status.Code.CANCELLED;
     }
@@ -181,14 +184,14 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         wake();
     }
 
-    /** Asks the agent something. Any thread; answered on whichever. */
+    /** Sends a query to the agent. Thread-safe; the future may complete on any thread. */
     CompletableFuture<AgentAnswer> ask(AgentQuestion question) {
         CompletableFuture<AgentAnswer> answer = questions.add(question);
         wake();
         return answer;
     }
 
-    /** Serves the agent until one side ends it. */
+    /** Serves the agent until either side ends the session. */
     void run() {
         try {
             Hello hello = awaitHello();
@@ -227,7 +230,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         return first.map(AgentMessage::getHello).orElse(Hello.getDefaultInstance());
     }
 
-    /** The opening is committed, and seen in this manager's own state, before the agent is told that it has a session. */
+    /** Opens the session. The opening is committed and applied on this manager before the agent is welcomed. */
     private void open(Hello hello) throws InterruptedException {
         ClusterState state = applied.current();
         Optional<Status> obstacle = SessionAdmission.obstacle(hello, caller, state, sessions.leadership());
@@ -279,7 +282,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         compared(state);
         while (!over()) {
             boolean ready = stream.isReady();
-            // Before the state, which has to be at least as new.
+            // Take the changes before reading the state, which must be at least as new as they are.
             Scope scope = ready ? unseen.take() : new Scope.Nothing();
             state = applied.current();
             if (!isOurs(state)) {
@@ -301,7 +304,10 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         }
     }
 
-    /** Whatever no change has woken this session for goes out about once a heartbeat; in a cluster at rest those cost no comparison. */
+    /**
+     * Changes that did not wake this session are sent about once per heartbeat. In an idle cluster heartbeats trigger
+     * no comparison.
+     */
     private boolean callsForComparison(AgentMessage message, ClusterState state) {
         return state.index() != comparedIndex && (message.hasHeartbeat()
                 || sessions.nanoTime() - comparedNanos > Durations.toNanos(sessions.timing().heartbeatPeriod(state)));
@@ -325,7 +331,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
 
     private void send(AgentQuestion question) {
         stream.send(ManagerMessage.newBuilder().setQuestion(question).build());
-        wake(); // There may be another one.
+        wake(); // More queries may be pending.
     }
 
     private void send(List<Assignments> messages) {
@@ -376,7 +382,10 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         }
     }
 
-    /** Of tasks that this manager does not know on this node nothing can be said any more; they are acknowledged with the rest. */
+    /**
+     * Drops the statuses of tasks that the state does not have on this node; they are still acknowledged with the rest
+     * of the report.
+     */
     private void receive(StatusReport report) {
         ClusterState state = applied.current();
         List<TaskObservation> known = report.getObservationsList()
@@ -428,7 +437,10 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         });
     }
 
-    /** Tells the leader what the agent has confirmed, if it waits for that. Any thread. */
+    /**
+     * Reports the routes that the agent has acknowledged to the leader, if a held stop is waiting for them.
+     * Thread-safe.
+     */
     void reportRoutes(ClusterState state) {
         if (routesTaken > 0 && !HeldStops.in(state).isEmpty()) {
             reports.takeRoutes(this, routesTaken);

@@ -11,21 +11,22 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One agent's gRPC stream, turned from calls back into something to look at: at most one message is there to be taken, since the
- * next is asked for only then. One thread takes and sends; gRPC's threads only leave things here and wake it.
+ * Adapts one agent's gRPC stream from callbacks to polling. At most one message is buffered, because the next is
+ * requested only when the buffered message is taken. A single thread takes and sends messages; gRPC's threads only
+ * store the message and wake that thread.
  */
 final class AgentStream implements StreamObserver<AgentMessage> {
 
-    /** What gRPC's threads tell. Must not block. */
+    /** Callbacks from gRPC's threads. Must not block. */
     interface Listener {
 
-        /** There is room again to send. */
+        /** Called when the stream is ready to send again. */
         void wake();
 
-        /** The agent was heard of: a message is there to be taken. */
+        /** Called when a message from the agent is ready to be taken. */
         void heard();
 
-        /** The stream ended at the agent's side. */
+        /** Called when the stream ends on the agent's side. */
         void ended(String why);
     }
 
@@ -38,7 +39,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         this.out = out;
     }
 
-    /** Begins; in the method that gRPC called to open the stream. */
+    /** Starts receiving. Must be called from the gRPC method that opens the stream. */
     void start(Listener listener) {
         this.listener = listener;
         out.disableAutoRequest();
@@ -47,7 +48,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         out.request(1);
     }
 
-    /** The next message, if there is one; makes room for another. */
+    /** Returns the buffered message, if any, and requests the next. */
     Optional<AgentMessage> take() {
         AgentMessage message = received.getAndSet(null);
         if (message != null) {
@@ -56,7 +57,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         return Optional.ofNullable(message);
     }
 
-    /** Whether a message can be sent without being piled up. */
+    /** True if a message can be sent without being buffered. */
     boolean isReady() {
         return out.isReady();
     }
@@ -67,7 +68,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         }
     }
 
-    /** Ends the stream, once. */
+    /** Closes the stream. Idempotent. */
     void close(Status status) {
         if (closed.compareAndSet(false, true) && !out.isCancelled()) {
             if (status.isOk()) {

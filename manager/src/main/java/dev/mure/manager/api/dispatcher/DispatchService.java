@@ -9,14 +9,14 @@ import dev.mure.v1.TaskInput;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-/** The gRPC end of the dispatcher. */
+/** The gRPC service of the dispatcher. */
 public final class DispatchService extends DispatchGrpc.DispatchImplBase {
 
     private final Dispatcher dispatcher;
 
     private final AgentCalls streams;
 
-    /** Takes calls of agents that bring a stream which a client asked for. */
+    /** Accepts the calls with which agents serve a stream that a client requested. */
     @FunctionalInterface
     public interface AgentCalls {
         StreamObserver<AgentStreamMessage> arrived(StreamObserver<TaskInput> out);

@@ -22,13 +22,19 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Holds the sessions of this manager's agents together with what wakes them: changes of the state, time, answers of the leader. */
+/**
+ * Holds the sessions of this manager's agents and the event sources that wake them: state changes, the clock and the
+ * leader's responses.
+ */
 public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
     private static final Duration TICK = Duration.ofMillis(100);
 
-    /** Each change of a route goes to every agent: so a manager sends a thousand such messages a second at most, and what comes meanwhile shares the next. */
+    /**
+     * Every route change goes to every agent. This pause limits a manager to 1,000 such messages per second; changes
+     * during the pause are coalesced into the next message.
+     */
     private static final Duration ROUTES_PAUSE_PER_SESSION = Duration.ofMillis(1);
 
     private final AppliedState applied;
@@ -40,10 +46,10 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     /**
-     * A dispatcher that serves when {@link #start} was called.
+     * Creates a dispatcher, which serves agents after {@link #start}.
      *
-     * @param managerId node id of this manager
-     * @param ids where session ids come from
+     * @param managerId this manager's node id
+     * @param ids the source of session ids
      * @param nanoTime monotonic time in nanoseconds
      */
     public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports, IdSource ids,
@@ -56,7 +62,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         routeChanges = applied.subscribe("routes", _ -> true);
     }
 
-    /** Follows the state and the time on threads of its own. */
+    /** Starts the threads that follow the state and the clock. */
     public void start() {
         startWithoutClock();
         Thread.ofVirtual().name("dispatcher-clock").start(this::watchTime);
@@ -69,42 +75,42 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         Thread.ofVirtual().name("dispatcher-routes").start(this::followRoutes);
     }
 
-    /** The service to put behind the gRPC door. */
+    /** Returns the service to register with the gRPC server. */
     public DispatchService service(DispatchService.AgentCalls streams) {
         return new DispatchService(this, streams);
     }
 
-    /** How many agents have a session here. */
+    /** Returns the number of agents that have a session on this manager. */
     public int sessionCount() {
         return sessions.size();
     }
 
-    /** How many sessions were opened here since the process began. */
+    /** Returns the number of sessions opened since the process started. */
     public long openedSessions() {
         return sessions.openedCount();
     }
 
-    /** Streams that are open, with or without a session. */
+    /** Returns the number of open streams, with or without a session. */
     public int streamCount() {
         return sessions.streamCount();
     }
 
-    /** Sessions of which something is waiting to be reported. */
+    /** Returns the number of sessions with observations that are waiting to be reported. */
     public int reportsWaiting() {
         return reports.waiting();
     }
 
-    /** The highest report number of an agent that is waiting. */
+    /** Returns the highest sequence number among the pending agent reports. */
     long newestWaiting() {
         return reports.newestWaiting();
     }
 
-    /** When any agent was last heard of. */
+    /** Returns the time of the last message from any agent. */
     long lastHeardNanos() {
         return sessions.lastHeardNanos();
     }
 
-    /** Asks an agent whose session this manager holds. */
+    /** Queries an agent whose session this manager holds. */
     @Override
     public AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
             throws StatusException, InterruptedException {
@@ -135,7 +141,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         Thread.ofVirtual().name("agent-session-" + session.id()).start(session::run);
     }
 
-    /** Looks at the time. One caller at a time. */
+    /** Checks timeouts. Not thread-safe. */
     void tick() {
         sessions.tick();
     }
@@ -175,7 +181,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         }
     }
 
-    /** Ends all sessions; their agents go to another manager. */
+    /** Ends all sessions; their agents reconnect to another manager. */
     @Override
     public void close() {
         stopped.countDown();

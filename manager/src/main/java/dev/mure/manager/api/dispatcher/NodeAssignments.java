@@ -31,8 +31,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one session has sent of its node's tasks, and hence what it still has to send. Compares whole states, so it does not matter
- * how many changes lie between two looks. Used by one thread.
+ * Tracks the assignments that one session has sent, and computes the ones still to send. Compares whole states, so the
+ * number of changes between two calls does not matter. Not thread-safe.
  */
 final class NodeAssignments {
     private static final Comparator<Task> OLDEST_FIRST =
@@ -42,7 +42,7 @@ final class NodeAssignments {
     private final Map<String, Assignment> sent = new HashMap<>();
     private NodeFiles files = new NodeFiles();
     private Set<String> volumesSent = Set.of();
-    /** As it was when they were looked for. */
+    /** The state in which volume deletions were last checked. */
     private ClusterState volumesSeen = ClusterState.empty();
 
     NodeAssignments(String nodeId) {
@@ -50,10 +50,10 @@ final class NodeAssignments {
     }
 
     /**
-     * Every task of the node, in as many messages as it takes: an agent goes on with the list as long as there is more.
+     * Returns the node's complete assignment set, split into as many messages as needed; all but the last have
+     * {@code more} set.
      *
-     * @param formerNodes
-     *            whose containers go first
+     * @param formerNodes the predecessor nodes whose containers must be removed first
      */
     List<Assignments> complete(ClusterState state, List<String> formerNodes) {
         sent.clear();
@@ -78,7 +78,10 @@ final class NodeAssignments {
         return messages.stream().map(Assignments.Builder::build).toList();
     }
 
-    /** They go first: a task may start as soon as it is told. */
+    /**
+     * Returns the messages with secrets and configs. They precede the assignments, because a task may start as soon as
+     * its assignment arrives.
+     */
     private List<Assignments.Builder> files(ClusterState state, List<Task> tasks) {
         List<FileContent> changes = files.changes(state, tasks);
         return changes.isEmpty()
@@ -86,21 +89,23 @@ final class NodeAssignments {
                 : MessageChunks.of(changes, Integer.MAX_VALUE).stream().map(part -> headed(state).addAllFiles(part)).toList();
     }
 
-    /** What differs from what was sent; nothing if nothing does. */
+    /** Returns the differences from the assignments already sent; empty if there are none. */
     List<Assignments> changes(ClusterState state) {
         List<Task> tasks = tasks(state);
         return changes(state, tasks, sent.keySet(), files(state, tasks));
     }
 
-    /** The same where only these tasks have changed since the last look. */
+    /** Returns the differences, given that only these tasks have changed since the last call. */
     List<Assignments> changes(ClusterState state, Set<String> taskIds) {
         List<Task> tasks = toTell(state, taskIds.stream().flatMap(id -> state.task(id).stream()));
-        // Which files a node needs follows from all its tasks.
+        // The files that a node needs depend on all of its tasks.
         boolean withFiles = !files.isEmpty() || tasks.stream().anyMatch(task -> NodeFiles.hasAny(state, task));
         return changes(state, tasks, taskIds, withFiles ? files(state, tasks(state)) : List.of());
     }
 
-    /** @param maybeGone ids that are no longer to be known unless they are among the tasks */
+    /**
+     * @param maybeGone ids to drop from the sent set unless they are in {@code tasks}
+     */
     private List<Assignments> changes(ClusterState state, List<Task> tasks, Set<String> maybeGone,
             List<Assignments.Builder> fileMessages) {
         Set<String> gone = new HashSet<>(maybeGone);
@@ -133,7 +138,7 @@ final class NodeAssignments {
         return messages;
     }
 
-    /** Those that the agent was not told of. */
+    /** Returns the volume deletions that have not been sent to the agent yet. */
     private List<String> volumesToDelete(ClusterState state) {
         if (state.hasObjectsOf(volumesSeen)) {
             return List.of();
@@ -149,8 +154,8 @@ final class NodeAssignments {
     }
 
     /**
-     * The oldest first: a task may have to wait for the end of an older one, which the agent must know by then. Those that the agent would
-     * make otherwise than they ask for are left out; they are about to be moved.
+     * Sorts the node's tasks oldest first, because a task may have to wait for an older task to exit, which the agent
+     * must already have received. Omits tasks whose spec the agent cannot honour; they are about to be moved.
      */
     private List<Task> toTell(ClusterState state, Stream<Task> tasks) {
         return tasks.filter(task -> task.getNodeId().equals(nodeId) && !AgentCompatibility.lacking(state, task))
@@ -164,7 +169,9 @@ final class NodeAssignments {
                 .setAppliedIndex(state.index());
     }
 
-    /** A task that no manager knew has no service, and is there only to be removed. */
+    /**
+     * Builds a task's assignment. A task that was unknown to the managers has no service and exists only to be removed.
+     */
     private static Assignment assignment(ClusterState state, Task task) {
         Assignment.Builder assignment = Assignment.newBuilder()
                 .setTaskId(task.getId())
@@ -205,15 +212,19 @@ final class NodeAssignments {
         }
     }
 
-    /** A newer login is news for a task that is still to be prepared; one that is has no more need of any. */
+    /**
+     * True if the agent needs no update. A newer registry login is an update for a task that still has to be prepared;
+     * a prepared task needs no login, so dropping the login is not.
+     */
     private static boolean isKnown(Assignment comparable, @Nullable Assignment before) {
         return comparable.equals(before) || (before != null && !comparable.hasRegistryLogin()
                 && comparable.equals(before.toBuilder().clearRegistryLogin().build()));
     }
 
     /**
-     * What the agent said itself is not told back to it, except that the task ended: others may have decided that. A digest that
-     * became known after the task was sent is of no use to it: it prepares what the tag said. Other labels are for the next task.
+     * Clears the fields whose changes are not sent. The agent's own status is not echoed back, except that the task has
+     * terminated, which the managers may have decided. A digest resolved after the task was sent is of no use, because
+     * the agent prepares the image by tag. Changed service labels apply only to the next task.
      */
     private static Assignment comparable(Assignment assignment) {
         Assignment.Builder comparable = assignment.toBuilder()

@@ -17,14 +17,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What one session has sent of secrets and configs: a node gets those of the tasks that it is to run, each once, and is told when it needs one
- * no more. Used by one thread.
+ * Tracks the secrets and configs that one session has sent. A node receives each file that its desired tasks need once,
+ * and is notified when it no longer needs a file. Not thread-safe.
  */
 final class NodeFiles {
 
     private Set<String> sent = new HashSet<>();
 
-    /** What is to be sent before these tasks. */
+    /** Returns the file additions and removals to send before these tasks. */
     List<FileContent> changes(ClusterState state, Collection<Task> tasks) {
         TreeMap<String, ByteString> needed = new TreeMap<>();
         for (Task task : tasks) {
@@ -46,7 +46,7 @@ final class NodeFiles {
         return changes;
     }
 
-    /** Whether the node holds none. */
+    /** True if the node holds no files. */
     boolean isEmpty() {
         return sent.isEmpty();
     }

@@ -6,18 +6,18 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What has changed for a node since its session last looked. Mostly that is a task or two of hundreds, and then only these are compared. Any
- * thread.
+ * The changes for one node that its session has not processed yet. Usually only a task or two out of hundreds have
+ * changed, and then only those tasks are compared. Thread-safe.
  */
 final class PendingChanges {
-    /** What piles up for an agent that does not read. */
+    /** Bounds the backlog for an agent that does not read. */
     private static final int MOST_TASKS = 1_000;
 
-    /** What to look at. */
+    /** The extent of the comparison that the session has to make. */
     sealed interface Scope {
         record Nothing() implements Scope {}
 
-        /** Up to that state nothing else has changed; of a later one that is not known. */
+        /** Only these tasks have changed up to {@code state}; later states may have other changes. */
         record Tasks(ClusterState state, Set<String> ids) implements Scope {}
 
         record Everything() implements Scope {}
@@ -29,7 +29,7 @@ final class PendingChanges {
         unseen = new Scope.Everything();
     }
 
-    /** To be called after {@link #everything}, where the same change of the state has more than tasks. */
+    /** Records changed tasks. If the same state change affects more than tasks, call {@link #markAll} first. */
     synchronized void tasks(ClusterState state, Collection<String> changed) {
         if (unseen instanceof Scope.Everything) {
             return;

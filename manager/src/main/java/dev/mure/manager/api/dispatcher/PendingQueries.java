@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
-/** What an agent is asked in one session and has not answered. Any thread. */
+/** The queries of one session to which the agent has not responded yet. Thread-safe. */
 final class PendingQueries {
 
     private final Queue<AgentQuestion> unsent = new ArrayDeque<>();
@@ -19,7 +19,7 @@ final class PendingQueries {
     private long last;
     private boolean over;
 
-    /** Adds a question; its answer fails when the session ends. */
+    /** Queues a query. The returned future fails when the session ends. */
     synchronized CompletableFuture<AgentAnswer> add(AgentQuestion question) {
         CompletableFuture<AgentAnswer> answer = new CompletableFuture<>();
         if (over) {
@@ -29,7 +29,7 @@ final class PendingQueries {
         long id = ++last;
         open.put(id, answer);
         unsent.add(question.toBuilder().setId(id).build());
-        // Also when whoever asked waits no longer.
+        // Also runs when the caller cancels.
         var _ = answer.whenComplete((_, _) -> forget(id));
         return answer;
     }
@@ -39,12 +39,12 @@ final class PendingQueries {
         unsent.removeIf(question -> question.getId() == id);
     }
 
-    /** The next to be sent. */
+    /** Removes and returns the next query to send. */
     synchronized Optional<AgentQuestion> next() {
         return Optional.ofNullable(unsent.poll());
     }
 
-    /** An answer came; one that nobody waits for is passed over. */
+    /** Completes the matching query. A response that no caller is waiting for is ignored. */
     void answered(AgentAnswer answer) {
         find(answer.getId()).ifPresent(waiting -> waiting.complete(answer));
     }
@@ -53,7 +53,7 @@ final class PendingQueries {
         return Optional.ofNullable(open.get(id));
     }
 
-    /** Nothing will be answered any more. */
+    /** Fails all pending and future queries. */
     void end() {
         all().forEach(waiting -> waiting.completeExceptionally(sessionEnded()));
     }

@@ -24,26 +24,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this manager has to tell the leader of all its sessions: one report is on its way, everything that comes meanwhile becomes
- * the next. Bounded by the sessions and their tasks, since a newer observation of a task takes the place of an older one. What
- * fails is sent again, after a pause that grows to a second, until its session is over.
+ * Batches the reports of all sessions on this manager for the leader. One report is in flight at a time; everything
+ * that arrives meanwhile goes into the next. The queue is bounded by the number of sessions and tasks, because a newer
+ * observation of a task replaces the older one. Failed reports are retried with a backoff of up to one second, until
+ * their session ends.
  */
 final class ReportQueue {
 
-    /** A session as this queue sees it; its methods are called without any lock. */
+    /** The queue's view of a session. Its methods are called without holding a lock. */
     interface Reporter {
 
-        /** Of the session. */
+        /** Returns the session id. */
         String id();
 
         String nodeId();
 
         boolean over();
 
-        /** The opening was committed at that state index. */
+        /** Called when the session's opening has been committed at the given state index. */
         void opened(long index);
 
-        /** Everything up to that report of the agent was committed. */
+        /** Called when the agent's reports up to the given sequence number have been committed. */
         void committed(long sequence);
     }
 
@@ -54,16 +55,18 @@ final class ReportQueue {
     /** A report becomes one transaction, which must stay below 1 MiB. */
     private static final int MAX_BYTES = 512 << 10;
 
-    /** What one session's agent saw and nobody has committed yet. */
+    /** The uncommitted observations of one session's agent. */
     private static final class Observed {
         private final Map<String, TaskObservation> waiting = new LinkedHashMap<>();
         private final Map<String, VolumeDeletion> volumes = new LinkedHashMap<>();
         private long sequence;
-        /** Of its node, if that has changed. */
+        /** The node's problem, if it has changed. */
         private Optional<String> trouble = Optional.empty();
-        /** State index of the routes that it has taken, if the leader waits for that; else 0. */
+        /**
+         * State index of the routes that the agent has acknowledged, if the leader is waiting for that; otherwise 0.
+         */
         private long routesTaken;
-        /** Not kept after a failure: the session reports them until the state has them. */
+        /** Not requeued after a failure: the session reports the containers again until the state has them. */
         private Optional<AttachedContainers> containers = Optional.empty();
     }
 
@@ -92,7 +95,11 @@ final class ReportQueue {
         this.nanoTime = nanoTime;
     }
 
-    /** @param trouble of the session's node, which is known with its opening; empty if there is none */
+    /**
+     * Queues the opening of a session.
+     *
+     * @param problem the node's problem at the time of opening; empty if there is none
+     */
     void open(Reporter reporter, String trouble, SessionOpened opening) {
         change(() -> {
             opened.put(reporter, opening);
@@ -102,7 +109,11 @@ final class ReportQueue {
         });
     }
 
-    /** @param observations may be none: then there is nothing to commit but what came before */
+    /**
+     * Queues an agent's status report.
+     *
+     * @param observations may be empty: then the report is acknowledged once the earlier ones are committed
+     */
     void observe(Reporter reporter, long sequence, List<TaskObservation> observations,
             List<VolumeDeletion> volumes) {
         change(() -> {
@@ -113,7 +124,11 @@ final class ReportQueue {
         });
     }
 
-    /** @param trouble of the session's node; empty if it is over */
+    /**
+     * Queues a change of the node's problem.
+     *
+     * @param problem empty if the problem is resolved
+     */
     void complain(Reporter reporter, String trouble) {
         change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).trouble = Optional.of(trouble));
     }
@@ -122,12 +137,12 @@ final class ReportQueue {
         change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).containers = Optional.of(containers));
     }
 
-    /** The session's agent has taken the routes of that state index. */
+    /** Queues the agent's acknowledgement of the routes at the given state index. */
     void takeRoutes(Reporter reporter, long index) {
         change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).routesTaken = index);
     }
 
-    /** Reports that session as lost; later ones of the node take its place. */
+    /** Queues the loss of a session. A later loss for the same node replaces it. */
     void lose(SessionLost loss) {
         change(() -> lost.put(loss.getNodeId(), loss));
     }
@@ -150,11 +165,11 @@ final class ReportQueue {
         }
     }
 
-    /** Ends a pause that is over, or every pause. */
+    /** Ends the backoff if it has elapsed, or unconditionally if {@code force} is set. */
     void tick(boolean now) {
         lock.lock();
         try {
-            // Nobody is woken for nothing, ten times a second.
+            // Signal only when the backoff ends, to avoid ten useless wake-ups per second.
             if (paused && (now || nanoTime.getAsLong() - pausedNanos >= pause.toNanos())) {
                 paused = false;
                 changed.signalAll();
@@ -178,7 +193,7 @@ final class ReportQueue {
         }
     }
 
-    /** Sends until it is closed. */
+    /** Sends batches until the queue is closed. */
     void run() {
         try {
             for (Batch batch = take(); !closed; batch = take()) {
@@ -282,7 +297,10 @@ final class ReportQueue {
         return new Batch(request.addAllLost(losses).build(), openedNow, sent, losses);
     }
 
-    /** The sessions of which nothing older is waiting any more. */
+    /**
+     * Resets the backoff and returns the entries that can be acknowledged, because nothing older is pending for their
+     * sessions.
+     */
     private List<Sent> succeeded(Batch batch) {
         lock.lock();
         try {
@@ -293,7 +311,9 @@ final class ReportQueue {
         }
     }
 
-    /** Part of the same report of the agent did not fit; it is acknowledged with the rest. */
+    /**
+     * True if part of the same agent report did not fit into the batch; the report is acknowledged with that remainder.
+     */
     private boolean leftOver(Sent sent) {
         Observed rest = observed.get(sent.reporter);
         return rest != null && rest.sequence == sent.sequence;

@@ -11,12 +11,15 @@ import java.util.Optional;
 /** The plain containers that a session's agent last reported. Used by the session's thread. */
 final class ReportedContainers {
 
-    /** A report must fit into a transaction; containers beyond this have no names on other nodes. */
+    /** A report must fit into a transaction; containers beyond this limit have no DNS names on other nodes. */
     private static final int MAX_BYTES = 256 << 10;
 
     private Optional<AttachedContainers> heard = Optional.empty();
 
-    /** Returns what the state lacks. Every heartbeat asks, so a report that was lost is sent again. */
+    /**
+     * Returns the reported containers if the state does not match them. Called for every heartbeat, so a lost report is
+     * sent again.
+     */
     Optional<AttachedContainers> uncommitted(Heartbeat heartbeat, ClusterState state, String nodeId) {
         if (heartbeat.hasContainers()) {
             heard = Optional.of(bounded(heartbeat.getContainers()));

@@ -17,36 +17,42 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The routes as this manager's state has them. All sessions send the same, so routes are derived once, and messages are built once for all
- * that have sent the same before. One thread tells it of changes; any may read.
+ * Caches the routes derived from this manager's state. All sessions send the same routes, so they are derived once, and
+ * the messages are built once for all sessions at the same version. One thread applies changes; any thread may read.
  */
 final class RouteCache {
 
     private static final int TARGET_CHANGES_LEVEL =
             NewFields.in(Route.newBuilder().setTargetChanges(TargetChanges.getDefaultInstance()).build()).level();
 
-    /** @param index of the state with which it began */
+    /**
+     * A version of the routes.
+     *
+     * @param index the state index at which this version was created
+     */
     record Edition(long index, RouteSnapshot routes) {
 
-        /** What a session has sent at first. */
+        /** The version of a session that has not sent any routes yet. */
         static final Edition NONE = new Edition(-1, RouteSnapshot.NONE);
     }
 
-    /** What a session has to send to get to an edition. */
+    /** The messages that bring a session up to a version. */
     record News(Edition edition, List<Routes> messages) {}
 
     private record Readers(long editionIndex, int level) {}
 
-    /** @param index of the newest state, for which the edition still holds */
+    /**
+     * @param index the latest state index, at which the version is still current
+     */
     private record Current(Edition edition, long index, Map<Readers, News> built) {}
 
     private volatile Current current = new Current(Edition.NONE, 0, new ConcurrentHashMap<>());
 
-    /** Takes up a change; says whether there is a new edition. */
+    /** Applies a state change. Returns true if it creates a new version. */
     boolean changed(ClusterState state, StateDelta delta) {
         Edition before = current.edition;
         RouteSnapshot routes = before.routes.after(state, delta);
-        // Who stops a task waits for an answer, even where no session has ever sent the route to it.
+        // A held stop waits for acknowledgements, even if no session has ever sent the route to its task.
         boolean awaited = delta.restored() || delta.tasks().stream().flatMap(id -> state.task(id).stream())
                 .anyMatch(task -> HeldStops.isHeld(state, task) && task.getLeaving().getVersion() > before.index);
         boolean isNew = state.index() != before.index && (awaited || !routes.equals(before.routes));
@@ -56,9 +62,10 @@ final class RouteCache {
     }
 
     /**
-     * What is new for a session.
+     * Returns the update that a session has to send, if any.
      *
-     * @param leastIndex of the state: a session must not tell its agent less than one before it did
+     * @param minIndex the minimum state index: a session must not send its agent older routes than an earlier session
+     *     did
      */
     Optional<News> since(Edition sent, long leastIndex, NodeDescription agent) {
         Current now = current;

@@ -13,18 +13,18 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.Optional;
 
-/** Whether this manager can serve an agent now. */
+/** Decides whether this manager can currently serve an agent. */
 final class SessionAdmission {
 
     private static final int MAX_ID = 64;
     private static final int MAX_NAME = 255;
-    /** So many ids still fit into one report. */
+    /** The maximum number of ids that still fits into one report. */
     private static final int MAX_HELD = 10_000;
     private static final int MAX_NEIGHBOURS = 1_000;
 
     private SessionAdmission() {}
 
-    /** Why not; empty if it can. */
+    /** Returns the status with which to reject the agent; empty if the agent is admitted. */
     static Optional<Status> obstacle(Hello hello, Caller caller, ClusterState state, KnownLeader leadership) {
         return malformed(hello)
                 .or(() -> notItself(hello, caller))
@@ -35,7 +35,7 @@ final class SessionAdmission {
                 .or(() -> notNow(hello, state, leadership));
     }
 
-    /** The tasks of the agent that this manager does not know. */
+    /** Returns the ids of the agent's tasks that are missing from this manager's state. */
     static List<String> unknownTasks(Hello hello, ClusterState state) {
         return hello.getHeldTaskIdsList().stream().filter(id -> state.task(id).isEmpty()).distinct().toList();
     }
@@ -66,7 +66,7 @@ final class SessionAdmission {
                         + hello.getNodeId() + ", its certificate does not"));
     }
 
-    /** The door looks when the stream begins; the node may have been removed since. */
+    /** The gRPC server checks this when the stream opens, but the node may have been removed since. */
     private static Optional<Status> removed(Hello hello, ClusterState state) {
         return state.nodeRemoved(hello.getNodeId())
                 ? Optional.of(Statuses.removed(hello.getNodeId()))
@@ -74,8 +74,8 @@ final class SessionAdmission {
     }
 
     /**
-     * Another process has a session of the node. If it has ended, that is known in a moment; else two agents would push each other out for
-     * ever, each with tasks of its own.
+     * Rejects the agent while another process has a session for the same node. If that process has exited, its session
+     * is lost shortly; otherwise the two agents, each with its own tasks, would evict each other forever.
      */
     private static Optional<Status> copied(Hello hello, ClusterState state) {
         String process = hello.getDescription().getProcess();
@@ -89,7 +89,10 @@ final class SessionAdmission {
                         + " directory and join as a new node; else"));
     }
 
-    /** What the machine has of another node is this one's as soon as that one is known to be down, and not if it comes back. */
+    /**
+     * Defers the agent while the fate of another node on its host is undecided. This node takes over that node's
+     * leftovers once that node is down, but not if it returns.
+     */
     private static Optional<Status> undecided(Hello hello, ClusterState state) {
         return hello.getNeighboursList()
                 .stream()

@@ -27,8 +27,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The sessions that this manager holds, one per node, and the losses of those that the state says it holds and it does not: after a
- * restart, after a stream's end, after an opening that was committed when nobody expected it any more.
+ * Tracks the sessions that this manager holds, one per node. Reports a session as lost when the state assigns it to
+ * this manager but the manager does not hold it: after a restart, after its stream has ended, or after its opening was
+ * committed too late.
  */
 final class SessionRegistry {
 
@@ -41,17 +42,20 @@ final class SessionRegistry {
     private final LongSupplier nanoTime;
     private final RouteCache routes = new RouteCache();
     private final SessionTiming timing = new SessionTiming();
-    /** All, from their first moment; by node only those that said who they are. */
+    /**
+     * All sessions, from the moment their stream opens. {@code byNode} has only the sessions that have identified their
+     * node.
+     */
     private final Set<AgentSession> all = ConcurrentHashMap.newKeySet();
     private final Map<String, AgentSession> byNode = new ConcurrentHashMap<>();
-    /** By node: the newest session that its agent ended. */
+    /** By node id: the id of the latest session that the agent itself ended. */
     private final Map<String, String> endedByAgent = new ConcurrentHashMap<>();
     private final LongAdder opened = new LongAdder();
     private volatile ManagerList managers = new ManagerList(0, List.of());
     private volatile boolean closed;
     private Optional<String> leader = Optional.empty();
     private long leaderSeenNanos;
-    /** State index of the last change; for the thread that follows them. */
+    /** State index of the last change. Confined to the thread that follows the state. */
     private long seenIndex;
 
     SessionRegistry(String managerId, AppliedState applied, KnownLeader leadership, ReportQueue reports,
@@ -72,7 +76,7 @@ final class SessionRegistry {
         return routes;
     }
 
-    /** The addresses of the managers, which take a pass over all nodes: it is made once for all sessions. */
+    /** Returns the managers' addresses. Computing them scans all nodes, so the result is cached for all sessions. */
     List<String> managers(ClusterState state) {
         ManagerList known = managers;
         if (known.index() != state.index()) {
@@ -102,12 +106,12 @@ final class SessionRegistry {
         return all.size();
     }
 
-    /** The session that this manager holds of a node. */
+    /** Returns the node's session, if this manager holds it. */
     Optional<AgentSession> of(String nodeId) {
         return Optional.ofNullable(byNode.get(nodeId));
     }
 
-    /** Sessions that were opened since the process began. */
+    /** Returns the number of sessions opened since the process started. */
     long openedCount() {
         return opened.sum();
     }
@@ -116,7 +120,9 @@ final class SessionRegistry {
         return all.stream().mapToLong(AgentSession::heardNanos).max().orElse(0);
     }
 
-    /** A stream was opened. */
+    /**
+     * Registers the session of a newly opened stream, and ends it if this manager is stopping or a limit is exceeded.
+     */
     void add(AgentSession session) {
         all.add(session);
         if (closed || all.size() > Limits.SESSIONS) {
@@ -130,7 +136,7 @@ final class SessionRegistry {
         }
     }
 
-    /** The session knows its node: an older one of that node ends. */
+    /** Registers a session under its node id and ends the node's older session. */
     boolean admit(AgentSession session) {
         AgentSession older = byNode.put(session.nodeId(), session);
         opened.increment();
@@ -140,11 +146,12 @@ final class SessionRegistry {
         return !session.over();
     }
 
-    /** The session has ended; if the state says that it is held, that is a loss. */
+    /** Unregisters an ended session, and reports it as lost if the state still lists it as held. */
     void gone(AgentSession session) {
         all.remove(session);
         if (session.endedByAgent() && byNode.get(session.nodeId()) == session) {
-            // Before the session is missed: whoever misses it reports its loss.
+            // Record this before removing the session, because any thread that finds the session missing reports its
+            // loss.
             endedByAgent.put(session.nodeId(), session.id());
         }
         if (byNode.remove(session.nodeId(), session)) {
@@ -153,7 +160,7 @@ final class SessionRegistry {
         }
     }
 
-    /** Wakes the sessions that a change concerns, and reports what is lost. */
+    /** Wakes the sessions that a state change affects, and reports lost sessions. */
     void changed(ClusterState state, StateDelta delta) {
         if (delta.restored()) {
             all.forEach(AgentSession::anythingChanged);
@@ -174,13 +181,13 @@ final class SessionRegistry {
         }
     }
 
-    /** Returns how many sessions have other routes to send. */
+    /** Updates the routes and returns the number of sessions that have new routes to send. */
     int routesChanged(ClusterState state, StateDelta delta) {
         if (routes.changed(state, delta)) {
             all.forEach(AgentSession::wake);
             return size();
         }
-        // A new session waits for routes that are as new as its opening.
+        // A new session waits for routes that are at least as new as its opening.
         delta.nodes().stream().map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::wake);
         return 0;
     }
@@ -194,7 +201,7 @@ final class SessionRegistry {
         return tasks;
     }
 
-    /** The ids of the nodes for which more has changed than their tasks. */
+    /** Returns the ids of the nodes that are affected by more than task changes. */
     private Stream<String> concerned(ClusterState state, StateDelta delta) {
         Stream<String> withVolumes = delta.objects()
                 .stream()
@@ -202,7 +209,8 @@ final class SessionRegistry {
                 .flatMap(object -> object.getVolume().getHoldersList().stream())
                 .filter(VolumeHolder::getDeleting)
                 .map(VolumeHolder::getNodeId);
-        // Agents know the published ports of their tasks' services, and a revision's policies are changed in place.
+        // Assignments include the published ports of the task's service, and a revision's policies are changed in
+        // place.
         Stream<String> withServices = delta.services()
                 .stream()
                 .flatMap(id -> state.service(id).stream())
@@ -236,7 +244,7 @@ final class SessionRegistry {
         }
     }
 
-    /** Looks at the time: agents that fell silent, a leader that is gone or new. For one thread. */
+    /** Times out silent agents, and handles the loss or change of the leader. Not thread-safe. */
     void tick() {
         long now = nanoTime.getAsLong();
         ClusterState state = applied.current();

@@ -5,7 +5,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 
-/** The times that the cluster sets, with the defaults for one that sets none. */
+/** Derives session timeouts from the cluster's settings, with defaults for unset values. */
 final class SessionTiming {
 
     private static final Duration HEARTBEAT = Durations.fromSeconds(1);
@@ -17,7 +17,7 @@ final class SessionTiming {
         return state.cluster().map(Cluster::getHeartbeatPeriod).filter(Durations::isPositive).orElse(HEARTBEAT);
     }
 
-    /** How long an agent may be silent. */
+    /** Returns how long an agent may be silent. */
     long silenceNanos(ClusterState state, AgentSession.Phase phase) {
         return switch (phase) {
             case OPENING -> OPENING_NANOS;
@@ -25,7 +25,7 @@ final class SessionTiming {
         };
     }
 
-    /** How long this manager may be without a leader before it sends its agents elsewhere. */
+    /** Returns how long this manager may be without a leader before it sends its agents to other managers. */
     long leaderlessNanos(ClusterState state) {
         Duration grace = state.cluster().map(Cluster::getNodeGrace).filter(Durations::isPositive).orElse(GRACE);
         return Durations.toNanos(grace) / 3;

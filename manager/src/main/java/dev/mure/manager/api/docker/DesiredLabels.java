@@ -5,16 +5,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** All labels that an object is to have, as clients of Docker's say it. The Control API takes what changes. */
+/**
+ * Converts the complete label set that Docker clients send into the additions and removals that the Control API takes.
+ */
 record DesiredLabels(List<Label> all) {
 
-    /** The keys of those that are to go. */
+    /** Returns the keys of the labels to remove. */
     List<String> removed(List<Label> present) {
         Set<String> kept = all.stream().map(Label::getKey).collect(Collectors.toSet());
         return present.stream().map(Label::getKey).filter(key -> !kept.contains(key)).toList();
     }
 
-    /** Those that are new or have another value. */
+    /** Returns the labels that are new or have a different value. */
     List<Label> added(List<Label> present) {
         return all.stream().filter(label -> !present.contains(label)).toList();
     }

@@ -11,12 +11,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The part of Docker's Engine API that is about the swarm. It is a client of the Control API and has no other way to the state: who calls, what
- * they may do, how much of it, and which manager does it are decided there.
+ * The swarm part of the Docker Engine API. It is a client of the Control API and has no other access to the state, so
+ * authentication, authorization, limits and forwarding to the leader all happen there.
  */
 public final class DockerApi {
 
-    /** As clients are told. */
+    /** The API version advertised to clients. */
     public static final String VERSION = ApiVersions.NEWEST;
 
     private static final Pattern VERSIONED = Pattern.compile("/v(\\d{1,4})\\.(\\d{1,4})(/.*)");
@@ -33,14 +33,16 @@ public final class DockerApi {
         SystemEndpoints.greet(routes);
     }
 
-    /** That of a manager that is locked. */
+    /** Returns the API of a locked manager. */
     public static DockerApi locked() {
         DockerApi api = new DockerApi("locked");
         new LockedSwarmEndpoints().addTo(api.routes);
         return api;
     }
 
-    /** @param random for ids and for the names of services that have none */
+    /**
+     * @param random the source of request ids and of names for unnamed services
+     */
     public DockerApi(RandomGenerator random) {
         this("active/manager");
         RequestIdFactory requests = new RequestIdFactory(random);
@@ -57,9 +59,9 @@ public final class DockerApi {
     }
 
     /**
-     * What a path asks for, without the version that may stand before it; empty if it is no path of Docker's.
+     * Splits a path into segments, without the optional version prefix; empty if it is not a Docker API path.
      *
-     * @throws DockerApiException for a version that this does not speak
+     * @throws DockerApiException if the API version is not supported
      */
     public static Optional<List<String>> path(String path) throws DockerApiException {
         Matcher versioned = VERSIONED.matcher(path);
@@ -82,12 +84,12 @@ public final class DockerApi {
         return Optional.of(segments);
     }
 
-    /** How this manager stands to its swarm, as clients are told with each answer. */
+    /** Returns this manager's swarm status, which is sent to clients with every response. */
     public String swarm() {
         return swarm;
     }
 
-    /** Never fails: what goes wrong is an answer too. */
+    /** Handles a request. Never throws: errors are returned as responses. */
     public DockerResponse answer(DockerRequest request) {
         try {
             return routes.find(request).answer(request);

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** An answer that says what went wrong, as Docker's engines say it: clients look for their words. */
+/** An error response with the same message as Docker Engine's, because clients match on the message text. */
 public final class DockerApiException extends Exception {
 
     private static final long serialVersionUID = 1;
@@ -19,12 +19,12 @@ public final class DockerApiException extends Exception {
         this.status = status;
     }
 
-    /** What the Control API refuses. */
+    /** Converts an error status of the Control API. */
     public static DockerApiException of(Status status) {
         String line = Objects.requireNonNullElse(status.getDescription(), "");
         return switch (status.getCode()) {
             case NOT_FOUND -> new DockerApiException(404, line);
-            // Changed since it was read. Clients know this one by its words.
+            // A version conflict: the object changed after it was read. Clients recognize this error by its text.
             case ABORTED -> new DockerApiException(500, "rpc error: code = Unknown desc = " + line);
             case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> wrapped(400, status.getCode(), line);
             case UNAUTHENTICATED -> wrapped(401, status.getCode(), line);
@@ -48,7 +48,7 @@ public final class DockerApiException extends Exception {
         return new DockerApiException(httpStatus, "rpc error: code = " + name + " desc = " + line);
     }
 
-    /** The HTTP status. */
+    /** Returns the HTTP status code. */
     public int status() {
         return status;
     }

@@ -31,35 +31,38 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a client of Docker's asks.
+ * A request from a Docker client.
  *
- * @param path its segments, without the version
- * @param registryLogin the header {@code X-Registry-Auth}; empty without
- * @param control the Control API, called as this client
- * @param lastShown kept with the connection
+ * @param path the path segments, without the version
+ * @param registryLogin the {@code X-Registry-Auth} header; empty if absent
+ * @param control a channel to the Control API that calls as this client
+ * @param pollState the polling state of the client's connection
  */
 public record DockerRequest(String method, List<String> path, Map<String, String> query, String registryLogin,
         String body,
         Channel control, PollState lastShown) {
 
-    /** A client that follows an update ends with the first error: so long it waits for managers to find a leader. */
+    /**
+     * Maximum time to retry while the managers elect a leader, because a client that follows an update exits on the
+     * first error.
+     */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofMillis(200);
-    /** Up to the year 5138. */
+    /** Matches Unix timestamps up to the year 5138. */
     private static final Pattern TIME = Pattern.compile("(\\d{1,11})(?:\\.(\\d{1,9}))?");
     private static final Set<String> UNTRUE = Set.of("", "0", "no", "false", "none");
 
-    /** What the path names: {@code /services/ID/update}. */
+    /** Returns the object id or name in a path such as {@code /services/ID/update}. */
     String id() {
         return path.get(1);
     }
 
-    /** Whether a parameter says yes; any text but a few does. */
+    /** Parses a boolean query parameter; every value outside {@link #FALSE_VALUES} is true. */
     boolean asksFor(String parameter) {
         return !UNTRUE.contains(query.getOrDefault(parameter, "").toLowerCase(Locale.ROOT));
     }
 
-    /** The version of the object that was read before this change. */
+    /** Returns the object version that the client read before this update. */
     long version(String kind) throws DockerApiException {
         String version = query.getOrDefault("version", "");
         try {
@@ -69,7 +72,7 @@ public record DockerRequest(String method, List<String> path, Map<String, String
         }
     }
 
-    /** A time in seconds since 1970; empty if the client names none. */
+    /** Parses a query parameter as a Unix timestamp; empty if the parameter is absent. */
     Optional<Timestamp> time(String parameter) throws DockerApiException {
         String text = query.getOrDefault(parameter, "");
         if (text.isEmpty()) {
@@ -91,7 +94,7 @@ public record DockerRequest(String method, List<String> path, Map<String, String
         return ListFilters.parse(query.getOrDefault("filters", ""), Set.of(known));
     }
 
-    /** The body. */
+    /** Parses the body as a JSON object. */
     JsonObjectReader fields() throws DockerApiException {
         return new JsonObjectReader(object(body, "request body"));
     }
@@ -108,14 +111,14 @@ public record DockerRequest(String method, List<String> path, Map<String, String
                 return object;
             }
         } catch (JsonParseException | IOException e) {
-            // The library's own words are about Java.
+            // Replaced below, because the library's message is specific to Java.
         }
         throw new DockerApiException(400, "invalid JSON: the " + what + " must be one object");
     }
 
     /**
-     * Calls the Control API. Where managers are between two leaders, or one was lost with the answer, the same request is sent again: it has an id by
-     * which nothing is done twice.
+     * Calls the Control API. Retries during a leader election, or when the response was lost with a leader; the request
+     * id makes the retry idempotent.
      */
     <Q, R> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerApiException {
         Deadline timeout = Deadline.in(TIMEOUT);
@@ -131,7 +134,7 @@ public record DockerRequest(String method, List<String> path, Map<String, String
         }
     }
 
-    /** For a moment, before something is asked again. */
+    /** Sleeps briefly before a retry or the next poll. */
     static void pause() throws DockerApiException {
         try {
             Thread.sleep(PAUSE);

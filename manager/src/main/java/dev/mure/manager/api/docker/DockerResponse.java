@@ -5,26 +5,26 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a client of Docker's gets. */
+/** A response to a Docker client. */
 public sealed interface DockerResponse {
 
-    /** All at once. */
+    /** A response whose body is complete. */
     record Whole(int status, String contentType, String text) implements DockerResponse {}
 
-    /** Piece by piece, for as long as there is something. */
+    /** A response whose body is streamed in chunks. */
     record Streamed(String contentType, Output output) implements DockerResponse {}
 
-    /** Writes what there is; returns when there is no more. */
+    /** Writes a streamed body; returns at the end of the stream. */
     interface Output {
         void writeTo(Sink sink) throws IOException;
     }
 
-    /** Takes the pieces. */
+    /** Receives the chunks of a streamed body. */
     interface Sink {
         void write(byte[] bytes) throws IOException;
     }
 
-    /** Clients know errors by exactly this type. */
+    /** Clients parse an error only if it has exactly this content type. */
     String JSON = "application/json";
 
     static DockerResponse json(@Nullable Object tree) {
@@ -39,7 +39,7 @@ public sealed interface DockerResponse {
         return new Whole(status, JSON, "");
     }
 
-    /** An error in Docker's form. */
+    /** Returns an error response in Docker's format. */
     static Whole of(DockerApiException fault) {
         return new Whole(fault.status(), JSON,
                 JsonTreeWriter.compact(Map.of("message", String.valueOf(fault.getMessage()))) + '\n');

@@ -5,17 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Which request is answered by what. */
+/** Maps requests to handlers by method and path. */
 final class DockerRouter {
 
-    /** Stands for one segment of a path. */
+    /** Matches any single path segment. */
     private static final String ANY = "*";
-    /** At the end of a path: whatever follows. */
+    /** At the end of a pattern, matches all remaining segments. */
     private static final String REST = "**";
 
     private final List<Route> routes = new ArrayList<>();
 
-    /** Answers a request. */
+    /** Handles a request. */
     interface Action {
         DockerResponse answer(DockerRequest request) throws DockerApiException, InvalidFieldException;
     }
@@ -33,13 +33,17 @@ final class DockerRouter {
         }
     }
 
-    /** @param path its segments, with a star for each that may be anything */
+    /**
+     * Adds a route.
+     *
+     * @param path the pattern, with {@code *} for each segment that may have any value
+     */
     DockerRouter add(String method, String path, Action action) {
         routes.add(new Route(method, List.of(path.split("/", -1)), action));
         return this;
     }
 
-    /** The first that leads there. */
+    /** Returns the handler of the first matching route. */
     Action find(DockerRequest request) throws DockerApiException {
         return routes.stream()
                 .filter(route -> route.leads(request))

@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.stream.Stream;
 
-/** {@code docker events}: a line of JSON for each. */
+/** The endpoint for {@code docker events}: streams one line of JSON per event. */
 final class EventEndpoints {
 
     private static final String[] FILTERS =
@@ -35,7 +35,7 @@ final class EventEndpoints {
         try {
             Iterator<WatchEventsResponse> answers = ClientCalls.blockingServerStreamingCall(request.control(),
                     ControlGrpc.getWatchEventsMethod(), CallOptions.DEFAULT, wanted.build());
-            // The first comes at once, or says why there is none.
+            // The first response arrives immediately, or the call fails with the reason.
             WatchEventsResponse first = answers.next();
             return new DockerResponse.Streamed(DockerResponse.JSON, sink -> {
                 write(first, sink);

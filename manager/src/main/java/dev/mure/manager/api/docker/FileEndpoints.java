@@ -17,14 +17,16 @@ import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** {@code docker secret} or {@code docker config}. */
+/** The endpoints for {@code docker secret} or {@code docker config}. */
 final class FileEndpoints {
 
     private final FileKind kind;
     private final String path;
     private final RequestIdFactory requests;
 
-    /** @param path where they are: {@code secrets} or {@code configs} */
+    /**
+     * @param path the resource path: {@code secrets} or {@code configs}
+     */
     FileEndpoints(FileKind kind, String path, RequestIdFactory requests) {
         this.kind = kind;
         this.path = path;
@@ -51,7 +53,10 @@ final class FileEndpoints {
         return DockerResponse.json(documents);
     }
 
-    /** Unlike in other lists, a swarm shows what matches any of these keys, and ignores the case of names. */
+    /**
+     * Unlike in other lists, Swarm returns the objects that match any of these keys, and compares names
+     * case-insensitively.
+     */
     private static boolean isNamed(FileView file, ListFilters filters) {
         String name = file.getName();
         return Stream.of("id", "name", "names").allMatch(key -> filters.of(key).isEmpty())
@@ -85,7 +90,10 @@ final class FileEndpoints {
                 .getId()));
     }
 
-    /** Docker refuses other content, and people number their names for it. Here it is a new version, which the services get. */
+    /**
+     * Docker rejects a change of content, so users number their names instead. Here new content creates a new version,
+     * which is rolled out to the services.
+     */
     private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
         JsonObjectReader fields = request.fields();
         FileView present = find(request, false);

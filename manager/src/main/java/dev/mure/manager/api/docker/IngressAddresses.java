@@ -16,11 +16,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Stands in for Swarm's ingress network, for services that publish a port and are in no network. Prometheus builds its
- * targets from an address and the published port, and finds nothing without an address. A node's address is shown, since
- * the port is open there. The network is not listed, so that proxies don't try the target port at that address.
+ * Emulates Swarm's ingress network for services that publish a port and are in no network. Prometheus builds its
+ * targets from an address and the published port, and finds nothing without an address. A node's address is shown,
+ * because the port is open there. The network is not listed, so that proxies don't try the target port at that address.
  *
- * @param byNode in CIDR notation, of the nodes that serve published ports
+ * @param byNode the addresses, in CIDR notation, of the nodes that serve published ports
  */
 record IngressAddresses(SortedMap<String, String> byNode) {
 
@@ -45,7 +45,7 @@ record IngressAddresses(SortedMap<String, String> byNode) {
                 && service.getSpec().getTask().getNetworksCount() == 0;
     }
 
-    /** Empty for a host name: clients fail on the whole response if one address does not parse. */
+    /** Returns empty for a host name, because clients fail on the whole response if one address does not parse. */
     private static Optional<String> cidr(String host) {
         try {
             InetAddress address = InetAddress.ofLiteral(host);
@@ -56,14 +56,14 @@ record IngressAddresses(SortedMap<String, String> byNode) {
         }
     }
 
-    /** The address that stands for the virtual IP: that of the first node, so all managers show the same. */
+    /** Returns the address shown as the virtual IP: the first node's, so that all managers return the same one. */
     Optional<String> virtualIp(ServiceView service) {
         return onlyPublishes(service) ? byNode.values().stream().findFirst() : Optional.empty();
     }
 
     TemplateObject addTo(TemplateObject document, ServiceView service) {
         virtualIp(service).ifPresent(address -> {
-            // A copy, since the original omits this field from its JSON.
+            // Copy the object, because the original omits this field from its JSON.
             TemplateObject endpoint = new TemplateObject();
             document.object("Endpoint").shown().forEach(endpoint::put);
             endpoint.put("VirtualIPs", List.of(new TemplateObject().put("NetworkID", NETWORK).put("Addr", address)));

@@ -21,7 +21,7 @@ record ListFilters(Map<String, List<String>> values) {
     private static final Pattern REPETITION = Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
     private static final int MAX_EXPANDED_LENGTH = 100_000;
 
-    /** Go's clients write {@code {"name":{"web":true}}}, others {@code {"name":["web"]}}. */
+    /** Parses both formats: Go clients send {@code {"name":{"web":true}}}, others {@code {"name":["web"]}}. */
     static ListFilters parse(String text, Set<String> known) throws DockerApiException {
         Map<String, List<String>> values = new HashMap<>();
         if (!text.isBlank()) {
@@ -50,12 +50,12 @@ record ListFilters(Map<String, List<String>> values) {
         return values.getOrDefault(key, List.of());
     }
 
-    /** Whether nothing is asked of that, or one of the values fits. */
+    /** True if the key has no values, or one of its values satisfies the predicate. */
     boolean fit(String key, Predicate<String> value) {
         return of(key).isEmpty() || of(key).stream().anyMatch(value);
     }
 
-    /** As {@link #fit}, for a key that takes only certain words, in any case. Empty values are ignored. */
+    /** Like {@link #matches}, for a key with a fixed set of case-insensitive values. Empty values are ignored. */
     boolean fitWord(String key, String actual) {
         return of(key).stream().allMatch(String::isEmpty) || of(key).stream().anyMatch(actual::equalsIgnoreCase);
     }
@@ -68,7 +68,10 @@ record ListFilters(Map<String, List<String>> values) {
         }
     }
 
-    /** Compiles the values as Go's regular expressions, which match anywhere in a text. An invalid one matches only itself. */
+    /**
+     * Compiles the values as Go regular expressions, which match anywhere in a string. An invalid expression matches
+     * only itself.
+     */
     Predicate<String> patterns(String key) throws DockerApiException {
         if (of(key).stream().mapToDouble(ListFilters::expandedLength).sum() > MAX_EXPANDED_LENGTH) {
             throw new DockerApiException(400, "invalid filter '" + key + "': too large: use fewer or smaller repetitions");
@@ -77,7 +80,10 @@ record ListFilters(Map<String, List<String>> values) {
         return text -> fit(key, text::equals) || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
     }
 
-    /** An upper bound. The library expands nested repetitions without a limit, which could exhaust the heap. */
+    /**
+     * Returns an upper bound of the expanded length. The library expands nested repetitions without a limit, which
+     * could exhaust the heap.
+     */
     private static double expandedLength(String expression) {
         double length = expression.length();
         for (Matcher count = REPETITION.matcher(expression); count.find();) {
@@ -107,7 +113,7 @@ record ListFilters(Map<String, List<String>> values) {
         return hasAll(labels, labels(key));
     }
 
-    /** As the engine filters networks: {@code KEY=} means the empty value. */
+    /** Matches labels as the engine does for networks, where {@code KEY=} means the empty value. */
     boolean fitLabelsExactly(String key, List<Label> labels) {
         return hasAll(labels, of(key));
     }

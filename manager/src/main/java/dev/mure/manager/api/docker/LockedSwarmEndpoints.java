@@ -7,10 +7,10 @@ import dev.mure.v1.Node;
 import dev.mure.v1.UnlockManagerRequest;
 import java.util.List;
 
-/** What a manager answers that is locked: that it is, unless somebody brings the key. */
+/** The endpoints of a locked manager: they report that the swarm is locked, and accept the unlock key. */
 final class LockedSwarmEndpoints {
 
-    /** Clients show it as it is, and this command is theirs. */
+    /** Clients print this message verbatim, so it names Docker's own command. */
     private static final String LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
             + " \"docker swarm unlock\" to unlock it.";
 

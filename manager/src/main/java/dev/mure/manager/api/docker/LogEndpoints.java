@@ -26,7 +26,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** {@code docker service logs}: each line in a frame that says which output it is of, behind who wrote it. */
+/**
+ * The endpoints for {@code docker service logs}. Each line is sent in a frame that identifies its stream; with details,
+ * the line is prefixed with its source.
+ */
 final class LogEndpoints {
 
     private static final DateTimeFormatter TIME =
@@ -34,7 +37,7 @@ final class LogEndpoints {
     private static final int FRAME_HEADER = 8;
     private static final byte OUTPUT = 1;
     private static final byte ERROR_OUTPUT = 2;
-    /** Clients print it and end with 1. */
+    /** Clients print a frame of this type and exit with status 1. */
     private static final byte TROUBLE = 3;
 
     void addTo(DockerRouter routes) {
@@ -46,7 +49,9 @@ final class LogEndpoints {
         }).add("GET", "tasks/*/logs", request -> read(request, TaskEndpoints.find(request).getSpec().getContainer().getTty()));
     }
 
-    /** @param terminal all comes as one output, without frames */
+    /**
+     * @param tty if true, all output is sent as one raw stream, without frames
+     */
     private static DockerResponse read(DockerRequest request, boolean terminal) throws DockerApiException {
         boolean output = request.asksFor("stdout");
         boolean errorOutput = request.asksFor("stderr");
@@ -61,7 +66,7 @@ final class LogEndpoints {
                 sink -> pass(request, wanted, style, sink));
     }
 
-    /** What a client wants to see of each line. */
+    /** The streams and line prefixes that the client requested. */
     private record Style(boolean output, boolean errorOutput, boolean timestamps, boolean details, boolean terminal) {
 
         boolean has(LogLine line) {
@@ -102,7 +107,7 @@ final class LogEndpoints {
                         }
                     }
                     case TROUBLE -> {
-                        // While it follows, what is missing may still come.
+                        // When following, the missing logs may still arrive.
                         if (!wanted.getRange().getFollow()) {
                             troubles.add(answer.getTrouble());
                         }
@@ -114,7 +119,7 @@ final class LogEndpoints {
         } catch (StatusRuntimeException e) {
             troubles.add(String.valueOf(e.getStatus().getDescription()));
         }
-        // Clients read nothing after it, so it comes after the lines of all other nodes.
+        // Clients stop reading at an error frame, so it comes after the lines of all other nodes.
         if (!troubles.isEmpty() && !style.terminal) {
             sink.write(frame(TROUBLE, String.join("; ", troubles).getBytes(StandardCharsets.UTF_8)));
         }
@@ -137,7 +142,7 @@ final class LogEndpoints {
         return style.terminal ? whole : frame(line.getErrorOutput() ? ERROR_OUTPUT : OUTPUT, whole);
     }
 
-    /** Sorted by key, as clients expect them. */
+    /** Formats the details sorted by key, as clients expect them. */
     private static String details(LogLine line, String writer) {
         Map<String, String> all = new TreeMap<>();
         for (Label detail : line.getDetailsList()) {

@@ -14,19 +14,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Clients that wait for a service ask for its tasks over and over with hardly a pause. As long as nothing changes with the service the answer that
- * they have already is held back for a while, so that hundreds of them are cheap.
+ * Clients that wait for a service poll its tasks in a tight loop. While the service is unchanged, this class delays a
+ * response that the client already has, so that hundreds of such clients are cheap.
  */
 final class LongPoll {
 
     private static final Duration LONGEST = Duration.ofSeconds(1);
 
-    /** The client has just read the service here, for which a majority confirmed this manager's state. */
+    /**
+     * Any index will do: the client has just read the service from this manager, and a quorum confirmed the manager's
+     * state for that read.
+     */
     private static final long ANY_INDEX = 1;
 
     private LongPoll() {}
 
-    /** Makes the answer of the moment. */
+    /** Builds the current response. */
     interface Look {
         DockerResponse now(Consistency consistency) throws DockerApiException;
     }
@@ -40,16 +43,16 @@ final class LongPoll {
                         CallOptions.DEFAULT,
                         WatchServiceRequest.newBuilder().setService(service).setMinIndex(ANY_INDEX).build());
         try {
-            // The first tells how it is. What comes after that is a change since the look.
+            // The first message is the current status. Any later message signals a change since the read below.
             long index = watch.read(LONGEST.toMillis(), TimeUnit.MILLISECONDS).getIndex();
-            // This manager's own state is as new as what it has just told.
+            // A stale read is enough: the local state is at least as new as the message just received.
             DockerResponse now = request.lastShown().tasks.of(List.of(index, request.query()),
                     () -> look.now(Consistency.CONSISTENCY_STALE));
             if (!request.lastShown().isStill(now) || !isFollowed(watch)) {
                 return now;
             }
         } catch (TimeoutException | StatusException e) {
-            // Nobody can say whether something changes, so it is answered at once.
+            // Changes cannot be watched, so respond immediately.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -64,7 +67,7 @@ final class LongPoll {
         return now;
     }
 
-    /** Whether something more comes in time. */
+    /** True if the watch reports a change before the timeout. */
     private static boolean isFollowed(BlockingClientCall<WatchServiceRequest, ServiceProgress> watch)
             throws StatusException, InterruptedException {
         try {

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** {@code docker network}, of those that all nodes are in. */
+/** The endpoints for {@code docker network}, for overlay networks only. */
 final class NetworkEndpoints {
 
     private final RequestIdFactory requests;
@@ -82,7 +82,8 @@ final class NetworkEndpoints {
 
     private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
         String name = request.id();
-        // Clients resolve a service's networks to ids. Each engine has its own id for these, so the name serves as one.
+        // Clients resolve a service's networks to ids. Each engine has its own ids for the built-in networks, so the
+        // name serves as the id.
         if (BuiltInNetworks.contains(name)) {
             return DockerResponse.json(new TemplateObject().put("Name", name).put("Id", name)
                     .put("Scope", NetworkDocument.SCOPE)
@@ -136,7 +137,10 @@ final class NetworkEndpoints {
                 new TemplateObject().put("Id", created.getId()).put("Warning", String.join("; ", warnings)));
     }
 
-    /** The settings are kept only to be returned. Clients fail to read a list of networks in which one of them is no address. */
+    /**
+     * Validates settings that are stored only to be returned. Clients fail to read a network list in which one of them
+     * is not a valid address.
+     */
     private static Optional<SentAddressing> addressing(JsonObjectReader range) throws DockerApiException, InvalidFieldException {
         SentAddressing sent = SentAddressing.newBuilder()
                 .setGateway(range.text("Gateway"))
@@ -194,7 +198,7 @@ final class NetworkEndpoints {
         return DockerResponse.nothing(204);
     }
 
-    /** As tasks have it that are in it. */
+    /** Renders a network as it appears in a task's network attachments. */
     static TemplateObject attached(NamedObject network) {
         Map<String, Object> labels = new LinkedHashMap<>();
         network.getLabelsList().forEach(label -> labels.put(label.getKey(), label.getValue()));

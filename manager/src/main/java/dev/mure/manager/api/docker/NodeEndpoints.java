@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** {@code docker node}. */
+/** The endpoints for {@code docker node}. */
 final class NodeEndpoints {
 
     private final RequestIdFactory requests;
-    /** Every client that waits for a service asks for the same. */
+    /** Shared, because all clients that wait for a service request the same list. */
     private final ResponseCache listed = new ResponseCache();
 
     NodeEndpoints(RequestIdFactory requests) {
@@ -66,7 +66,7 @@ final class NodeEndpoints {
     private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
         TemplateObject document = document(find(request));
         RootView root = SwarmEndpoints.root(request);
-        // Until another root is in place a node may have either.
+        // During a root rotation a node's certificate may come from either root.
         if (!root.getReplacing()) {
             document.object("Description").put("TLSInfo", TlsInfo.of(root));
         }
@@ -77,12 +77,12 @@ final class NodeEndpoints {
         return NodeDocument.isManager(node) ? "manager" : "worker";
     }
 
-    /** Clients show what a machine calls itself, of which there may be several. */
+    /** Renders a node with its name as the hostname: clients display the hostname, which several nodes may share. */
     private static TemplateObject document(NodeView view) {
         NodeView.Builder named = view.toBuilder();
         named.getNodeBuilder().getDescriptionBuilder().setHostname(view.getNode().getName());
         TemplateObject document = NodeDocument.of(named.build());
-        // Portainer's page of a node fails without the list.
+        // Portainer's node page fails without this list.
         document.object("Description").object("Engine").put("Plugins", new ArrayList<>());
         String address = address(view.getNode());
         if (!address.isEmpty()) {
@@ -91,7 +91,7 @@ final class NodeEndpoints {
         return document;
     }
 
-    /** That of its machine; empty of one that nobody connects to. */
+    /** Returns the address of the node's host; empty if the node accepts no connections. */
     static String address(Node node) {
         return NodeIp.of(node);
     }
@@ -113,7 +113,7 @@ final class NodeEndpoints {
         return meant.getFirst();
     }
 
-    /** The request has all that a user may say of a node; the Control API takes what changes. */
+    /** The request has the node's complete spec, whereas the Control API takes only the changes. */
     private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
         long version = request.version("node");
         JsonObjectReader wanted = request.fields();

@@ -3,7 +3,10 @@ package dev.mure.manager.api.docker;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** What a client that waits was told last. Belongs to its connection, on which it asks the same over and over. */
+/**
+ * The responses last sent to a polling client. Belongs to the connection, on which the client repeats the same
+ * requests.
+ */
 public final class PollState {
 
     final ResponseCache service = new ResponseCache();
@@ -11,7 +14,7 @@ public final class PollState {
 
     private final AtomicReference<@Nullable DockerResponse> told = new AtomicReference<>();
 
-    /** Whether it has been told just that of its tasks already. */
+    /** Records a task list response. Returns true if it equals the previous one. */
     boolean isStill(DockerResponse now) {
         return now.equals(told.getAndSet(now));
     }

@@ -8,12 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Optional;
 
-/** The login that clients send along with {@code --with-registry-auth}. */
+/** Parses the registry credentials that clients send with {@code --with-registry-auth}. */
 final class RegistryAuth {
 
     private RegistryAuth() {}
 
-    /** For the registry of that image; empty if there is none, or none in it. */
+    /** Returns the login for the image's registry; empty if the header is absent or has no credentials. */
     static Optional<RegistryLogin> of(DockerRequest request, String image) throws DockerApiException, InvalidFieldException {
         if (request.registryLogin().isEmpty()) {
             return Optional.empty();
@@ -32,7 +32,7 @@ final class RegistryAuth {
 
     private static String decoded(String header) throws DockerApiException {
         try {
-            // Some clients use the other alphabet.
+            // Some clients use the standard Base64 alphabet instead of the URL-safe one.
             return new String(Base64.getUrlDecoder().decode(header.replace('+', '-').replace('/', '_')),
                     StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {

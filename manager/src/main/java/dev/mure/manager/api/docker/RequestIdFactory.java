@@ -4,7 +4,10 @@ import dev.mure.node.RandomId;
 import dev.mure.v1.RequestId;
 import java.util.random.RandomGenerator;
 
-/** Ids for writes: clients of Docker's have none, and what is passed on to the leader is sent again if need be. */
+/**
+ * Generates request ids for writes. Docker clients send none, and a request that is forwarded to the leader may be
+ * retried.
+ */
 record RequestIdFactory(RandomGenerator random) {
 
     RequestId id() {

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** {@code docker service}. */
+/** The endpoints for {@code docker service}. */
 final class ServiceEndpoints {
 
     private static final int PLATFORMS_LEVEL = 10;
@@ -73,7 +73,7 @@ final class ServiceEndpoints {
         return service.getSpec().getModeCase().name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** For the addresses that services have in them. */
+    /** Lists the networks, which hold the services' virtual IPs, unless no service is in a network. */
     private static List<NetworkView> networks(DockerRequest request, Collection<ServiceView> services)
             throws DockerApiException {
         return services.stream().allMatch(service -> service.getSpec().getTask().getNetworksCount() == 0)
@@ -105,7 +105,7 @@ final class ServiceEndpoints {
                 () -> DockerResponse.json(ingress.addTo(ServiceJson.of(service, networks, insertDefaults), service)));
     }
 
-    /** How the request's body differs from the spec that is passed on for it. */
+    /** Returns the differences between the request body and the spec that is forwarded for it. */
     private static SentSpec sent(DockerRequest request, ServiceSpec spec, int slots)
             throws DockerApiException, InvalidFieldException {
         return SentSpec.newBuilder()
@@ -136,7 +136,10 @@ final class ServiceEndpoints {
                 .put("Warnings", warnings(read, missing, created.getWarningsList())));
     }
 
-    /** Docker's client adds the image's platforms by itself, and an older leader would refuse the spec for them. */
+    /**
+     * Drops the platforms if a manager is too old for them. The Docker client adds the image's platforms automatically,
+     * and an older leader would reject the spec.
+     */
     private static ServiceSpec knownToAllManagers(DockerRequest request, ServiceSpec spec) throws DockerApiException {
         if (spec.getTask().getPlacement().getPlatformsCount() == 0 || NodeEndpoints.all(request).stream()
                 .map(NodeView::getNode)

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Renders a service as a swarm returns it. The view must have been read with {@code for_docker}. */
+/** Renders a service as Swarm returns it. The view must have been read with {@code for_docker}. */
 final class ServiceJson {
 
     private ServiceJson() {}
@@ -35,7 +35,7 @@ final class ServiceJson {
         }
         TemplateObject endpoint = document.object("Endpoint");
         if (endpoint.shown().size() == 1) {
-            // A swarm fills it in only when it allocates a port or an address.
+            // Swarm fills in the endpoint's spec only when it allocates a port or an address.
             endpoint.put("Spec", Map.of());
         } else if (endpoint.shown().containsKey("Ports")) {
             endpoint.put("Spec", tree.get("EndpointSpec"))
@@ -57,8 +57,8 @@ final class ServiceJson {
     }
 
     /**
-     * The rollout as UpdateStatus tells of it. A swarm resets the status with every update, so that no client takes the outcome of an earlier
-     * rollout for that of its own.
+     * Returns the rollout to report as UpdateStatus. Swarm resets the status with every update, so that no client
+     * mistakes the outcome of an earlier rollout for that of its own.
      */
     static Optional<Rollout> updateStatus(ServiceView service) {
         Rollout rollout = service.getRollout();

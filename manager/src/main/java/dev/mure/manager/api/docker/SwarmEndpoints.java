@@ -22,7 +22,9 @@ import dev.mure.v1.UpdateSwarmRequest;
 import java.util.List;
 import java.util.Set;
 
-/** {@code docker swarm}: what is asked of one that is there. Who joins or leaves does so with {@code mure swarm}. */
+/**
+ * The endpoints for {@code docker swarm} on an existing cluster. Joining and leaving are done with {@code mure swarm}.
+ */
 final class SwarmEndpoints {
 
     private final RequestIdFactory requests;
@@ -56,7 +58,7 @@ final class SwarmEndpoints {
             if (e.status() != 403) {
                 throw e;
             }
-            // Who may only look is not told how to join.
+            // Read-only operators do not get the join tokens.
         }
         return DockerResponse.json(document);
     }
@@ -71,12 +73,12 @@ final class SwarmEndpoints {
                 .getUnlockKey();
     }
 
-    /** What everybody may know of it. */
+    /** Renders the swarm without its join tokens, so that any caller may see it. */
     static TemplateObject document(DockerRequest request) throws DockerApiException {
         GetClusterResponse state = request.call(ControlGrpc.getGetClusterMethod(),
                 GetClusterRequest.newBuilder().setForDocker(true).build());
         Cluster cluster = state.getCluster();
-        // The status knows the default, but may lag behind an update.
+        // The status includes the default lifetime, but may lag behind an update.
         Duration lifetime = cluster.hasCertificateLifetime()
                 ? cluster.getCertificateLifetime()
                 : request.call(ControlGrpc.getGetSwarmStatusMethod(),

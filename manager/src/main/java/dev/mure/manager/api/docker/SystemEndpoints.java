@@ -14,18 +14,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What clients want to know before they ask for anything else, and what belongs to the engine of a node: a manager has no containers, so what
- * is looked for among them is not there, and nothing is done to them.
+ * The endpoints that clients call first (ping, version, info), and stubs for the resources of a node's engine. A
+ * manager has no containers, so lookups of such resources find nothing and operations on them are rejected.
  */
 final class SystemEndpoints {
 
     private static final String OS = "linux";
-    /** Clients warn of each that an engine's machine lacks; the swarm has no machine. */
+    /**
+     * Clients warn about each kernel feature that an engine's host lacks. The swarm is not a host, so all are reported
+     * as present.
+     */
     private static final List<String> KERNEL =
             List.of("MemoryLimit", "SwapLimit", "OomKillDisable", "CpuCfsPeriod", "CpuCfsQuota",
                     "CPUShares", "CPUSet", "PidsLimit", "IPv4Forwarding", "BridgeNfIptables", "BridgeNfIp6tables");
 
-    /** What clients ask before they ask for anything. */
+    /** Adds the endpoints that clients call before any other request. */
     static void greet(DockerRouter routes) {
         for (String method : List.of("GET", "HEAD")) {
             routes.add(method, "_ping", _ -> new DockerResponse.Whole(200, "text/plain; charset=utf-8", "OK"));
@@ -45,7 +48,10 @@ final class SystemEndpoints {
         }
     }
 
-    /** Clients write the digest into the spec with which they go on. If there is an error they warn of it and go on with the tag. */
+    /**
+     * Resolves an image's digest, which clients then write into the spec. On an error they print a warning and continue
+     * with the tag.
+     */
     private static DockerResponse distribution(DockerRequest request) throws DockerApiException, InvalidFieldException {
         List<String> path = request.path();
         if (path.size() < 3 || !path.getLast().equals("json")) {
@@ -60,7 +66,10 @@ final class SystemEndpoints {
                 : new TemplateObject().put("Descriptor", new TemplateObject().put("digest", digest)).put("Platforms", List.of()));
     }
 
-    /** {@code docker inspect NAME} looks everywhere, and goes on only where nothing is found. */
+    /**
+     * Responds with 404, because {@code docker inspect NAME} tries every resource type and moves on only if nothing is
+     * found.
+     */
     private static DockerResponse missing(DockerRequest request) throws DockerApiException {
         throw new DockerApiException(404, "no such " + request.path().getFirst().replaceFirst("s$", "") + ": " + request.id());
     }
@@ -83,7 +92,7 @@ final class SystemEndpoints {
                 .put("Arch", architecture(System.getProperty("os.arch")));
     }
 
-    /** Go's word for it. */
+    /** Converts an architecture name to Go's spelling. */
     private static String architecture(String name) {
         return name.equals("aarch64") ? "arm64" : name;
     }

@@ -28,7 +28,9 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** What {@code docker service ps}, {@code node ps} and clients that wait for a service ask for. */
+/**
+ * The task endpoints, used by {@code docker service ps}, {@code docker node ps} and clients that wait for a service.
+ */
 final class TaskEndpoints {
 
     void addTo(DockerRouter routes) {
@@ -49,7 +51,7 @@ final class TaskEndpoints {
             return LongPoll.of(request, services.getFirst(), consistency -> list(request, filters, consistency));
         }
         DockerResponse answer = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
-        // So 'docker stack rm --detach=false' asks for what is left, without any pause.
+        // Throttle 'docker stack rm --detach=false', which polls for the remaining tasks this way without any delay.
         if (filters.values().keySet().equals(Set.of("label")) && request.lastShown().isStill(answer)) {
             DockerRequest.pause();
         }
@@ -75,7 +77,10 @@ final class TaskEndpoints {
                 .toList()));
     }
 
-    /** Of services that are named by their ids no others are looked at. One that was removed still has tasks, but is known by them alone. */
+    /**
+     * If all services are given by id, lists only their tasks. A removed service can still have tasks but is not found
+     * itself, so that case falls back to the unfiltered list.
+     */
     private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder wanted, List<String> services)
             throws DockerApiException {
         if (!services.isEmpty() && services.stream().allMatch(RandomId::isId)) {
@@ -139,7 +144,7 @@ final class TaskEndpoints {
         return documents;
     }
 
-    /** The services of some tasks, as far as they are there, by id. */
+    /** The services of a set of tasks, by id. Removed services are absent. */
     private record KnownServices(Map<String, ServiceView> byId) {
 
         static KnownServices of(DockerRequest request, List<TaskView> tasks, Consistency consistency)
@@ -147,7 +152,7 @@ final class TaskEndpoints {
             Set<String> ids = tasks.stream().map(task -> task.getTask().getServiceId()).collect(Collectors.toSet());
             return new KnownServices(request
                     .call(ControlGrpc.getListServicesMethod(),
-                            // Each name costs a look at every service.
+                            // Each id in the filter costs a scan of all services.
                             ListServicesRequest.newBuilder()
                                     .setConsistency(consistency)
                                     .addAllIds(ids.size() == 1 ? ids : Set.of())
@@ -157,7 +162,10 @@ final class TaskEndpoints {
                     .collect(Collectors.toMap(ServiceView::getId, Function.identity())));
         }
 
-        /** Its container's labels tell of which stack a task is whose service has been removed. */
+        /**
+         * Returns the service's labels. If the service has been removed, the container's labels still identify the
+         * task's stack.
+         */
         List<Label> labels(TaskView task) {
             return find(task).map(service -> service.getSpec().getLabelsList())
                     .orElseGet(() -> task.getSpec().getContainer().getLabelsList());
@@ -185,12 +193,12 @@ final class TaskEndpoints {
                 .put("Labels", Map.of())
                 .put("Spec", SpecDocument.of(shown.getTask()))
                 .put("ServiceID", task.getServiceId());
-        // Clients count the runs of a job from 0 and name the tasks of global services by their nodes.
+        // Clients number a job's slots from 0, and name the tasks of global services by node.
         int slot = job ? task.getSlot() - 1 : task.getSlot();
         if (!view.getGlobal() && slot > 0) {
             document.put("Slot", slot);
         }
-        // One of a global service belongs to its node before it is given to it.
+        // A global service's task is bound to its node before it is assigned.
         String nodeId = task.getNodeId().isEmpty() ? task.getOnlyNodeId() : task.getNodeId();
         if (!nodeId.isEmpty()) {
             document.put("NodeID", nodeId);
@@ -210,7 +218,7 @@ final class TaskEndpoints {
         return document.put("Volumes", null);
     }
 
-    /** A job's task is to come to its end by itself. */
+    /** Returns the desired state as Docker reports it: a job's task is meant to run to completion. */
     private static String desired(Task task, boolean job) {
         TaskState wanted = task.getDesired().getState();
         boolean ends = wanted == TaskState.TASK_STATE_RUNNING

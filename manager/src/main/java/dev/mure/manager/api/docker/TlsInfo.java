@@ -7,7 +7,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 
-/** The root certificate as swarm and nodes show it. */
+/** Renders the root certificate as the {@code TLSInfo} of the swarm and of nodes. */
 final class TlsInfo {
 
     private static final int LINE = 64;

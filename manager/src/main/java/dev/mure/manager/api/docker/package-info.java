@@ -1,4 +1,7 @@
-/** Docker's API of a swarm, in front of the Control API: same callers, limits and log. No HTTP server in here. */
+/**
+ * Docker's swarm API, translated to the Control API, whose callers, limits and call log it shares. The HTTP server is
+ * in another package.
+ */
 @NullMarked
 package dev.mure.manager.api.docker;
 

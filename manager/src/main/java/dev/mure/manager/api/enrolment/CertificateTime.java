@@ -6,12 +6,12 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** The time by which certificates are dated. One that is dated by a clock which can't be right locks its holder out. */
+/** The time source for dating certificates. A certificate dated by an implausible clock would lock its holder out. */
 public final class CertificateTime {
 
     private CertificateTime() {}
 
-    /** Now, unless the clock can't be right. */
+    /** Returns the current time, or rejects the request if the clock is implausible. */
     public static Instant now(InstantSource wallTime) throws RejectedException {
         Instant now = wallTime.instant();
         Optional<String> objection = BuildTime.objectionTo(now);

@@ -18,10 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The authority and the join tokens of the cluster, as its state holds them. */
+/** The cluster's CA and join tokens, as stored in the state. */
 public record ClusterAuthority(Cluster cluster) {
 
-    /** That of a state. */
+    /** Returns the CA of the given state, or rejects the request if the cluster is not initialised. */
     public static ClusterAuthority of(ClusterState state) throws RejectedException {
         return new ClusterAuthority(state.cluster()
                 .filter(Cluster::hasTrust)
@@ -40,7 +40,7 @@ public record ClusterAuthority(Cluster cluster) {
         });
     }
 
-    /** What a token lets a node be; empty if it is not one of this cluster's present tokens. */
+    /** Returns the role that a token grants; empty if it is not one of this cluster's current tokens. */
     Optional<NodeRole> roleOf(JoinToken token) throws RejectedException {
         boolean pins = token.pins(root());
         boolean worker = token.hasSecret(trust().getWorkerSecret());
@@ -50,14 +50,14 @@ public record ClusterAuthority(Cluster cluster) {
                 : Optional.of(manager ? NodeRole.MANAGER : NodeRole.WORKER);
     }
 
-    /** Who signs: while the root is replaced that is the new one. */
+    /** Returns the CA that signs certificates: during a root rotation, the new one. */
     public CertificateAuthority authority() throws RejectedException {
         return trust().hasRotation()
                 ? parse(trust().getRotation().getRootCertificate(), trust().getRotation().getRootKey())
                 : trusted();
     }
 
-    /** The authority that all nodes trust. */
+    /** Returns the CA that all nodes trust. */
     CertificateAuthority trusted() throws RejectedException {
         return parse(trust().getRootCertificate(), trust().getRootKey());
     }
@@ -70,19 +70,19 @@ public record ClusterAuthority(Cluster cluster) {
         }
     }
 
-    /** The root of who signs, X.509 in DER. */
+    /** Returns the root certificate of the signing CA, as DER-encoded X.509. */
     public ByteString signingRoot() {
         return trust().hasRotation()
                 ? trust().getRotation().getRootCertificate()
                 : trust().getRootCertificate();
     }
 
-    /** The root whose place the signing one is taking; empty if there is none. */
+    /** Returns the root that is being replaced; empty if no rotation is in progress. */
     ByteString outgoingRoot() {
         return trust().hasRotation() ? trust().getRootCertificate() : ByteString.EMPTY;
     }
 
-    /** SHA-256 of the roots that nodes may have certificates of. */
+    /** Returns the SHA-256 digests of the roots that may have issued a node's certificate. */
     List<ByteString> trustedRoots() {
         return Stream.of(signingRoot(), outgoingRoot())
                 .filter(root -> !root.isEmpty())
@@ -90,12 +90,12 @@ public record ClusterAuthority(Cluster cluster) {
                 .toList();
     }
 
-    /** What leads from that one to the signing one. */
+    /** Returns the cross-signed certificate that links the outgoing root to the signing root. */
     ByteString crossCertificate() {
         return trust().getRotation().getCrossCertificate();
     }
 
-    /** How long the next certificates of nodes are good. */
+    /** Returns the validity period of newly issued node certificates. */
     Duration lifetime() {
         return cluster.hasCertificateLifetime()
                 ? Duration.ofMillis(Durations.toMillis(cluster.getCertificateLifetime()))
@@ -119,7 +119,7 @@ public record ClusterAuthority(Cluster cluster) {
                 "the cluster's certificate authority can't be read: " + e.getMessage());
     }
 
-    /** The role in the schema's words. */
+    /** Converts a role to its protobuf value. */
     public static CertificateRole role(NodeRole role) {
         return switch (role) {
             case WORKER -> CertificateRole.CERTIFICATE_ROLE_WORKER;
@@ -127,7 +127,7 @@ public record ClusterAuthority(Cluster cluster) {
         };
     }
 
-    /** The role that a client or a stored object names. */
+    /** Converts the protobuf role of a request or a stored object. */
     public static NodeRole role(CertificateRole role) throws RejectedException {
         return switch (role) {
             case CERTIFICATE_ROLE_WORKER -> NodeRole.WORKER;

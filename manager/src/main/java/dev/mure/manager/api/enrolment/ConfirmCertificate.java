@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Notes which root is behind the certificate that a node uses. A node that the state does not know, because the end of its history is lost,
- * is left alone: its next certificate makes it known.
+ * Records which root issued the certificate that a node uses. A node that is missing from the state, because the tail
+ * of the history was lost, is ignored: its next certificate registers it again.
  *
- * @param rootDigest SHA-256
+ * @param rootDigest SHA-256 of the root certificate
  */
 record ConfirmCertificate(String nodeId, ByteString rootDigest) implements Decision<ConfirmCertificateResponse> {
 

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** What the cluster wants of its nodes. */
+/** Derives from the state the role, trust root and manager list that a node should have. */
 public final class DesiredMembership {
 
     private DesiredMembership() {}
 
-    /** That of a node; empty if the state does not know it. */
+    /** Returns the node's desired membership; empty if the node is not in the state. */
     public static Optional<NodeStanding> of(ClusterState state, String nodeId) {
         return state.node(nodeId).map(node -> {
             NodeStanding.Builder standing = NodeStanding.newBuilder()
@@ -38,7 +38,7 @@ public final class DesiredMembership {
                 .build();
     }
 
-    /** The gRPC addresses of all managers, in an order that does not change by itself. */
+    /** Returns the gRPC addresses of all managers, in a stable order. */
     public static List<String> managers(ClusterState state) {
         return state.nodes()
                 .stream()
@@ -49,7 +49,7 @@ public final class DesiredMembership {
                 .toList();
     }
 
-    /** The newest comes last: builds that know of one only go by that. */
+    /** Lists the newest key last, because versions that support only one revoked key use the last. */
     private static List<ByteString> revokedKeys(ClusterState state, NodeEnrolment enrolment) {
         return Stream.of(enrolment.getPreviousKeyDigest(), enrolment.getKeyDigest()).filter(state::keyRevoked).toList();
     }

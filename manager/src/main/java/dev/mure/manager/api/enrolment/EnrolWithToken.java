@@ -26,11 +26,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Lets a node in that has a token. A node id belongs to whoever came with it first: it is given again only to the same key (the answer got
- * lost, or that of a renewal before the certificate became worthless) or to a caller that has the node's certificate (an agent's node
- * becomes a manager too).
+ * Admits a node that presents a join token. A node id belongs to the first caller that enrolled with it. It is granted
+ * again only for the same key (the response was lost, or a renewal's response was lost before the certificate became
+ * invalid) or to a caller that has the node's certificate (an agent's node also becomes a manager).
  *
- * @param certificateRequest that of the request
+ * @param certificateRequest the parsed certificate request of {@code request}
  */
 record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certificateRequest, Caller caller)
         implements
@@ -81,7 +81,7 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         return request.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER;
     }
 
-    /** No more than it asks for: an agent with a manager's token is a worker all the same. */
+    /** Grants no more than the requested role: an agent with a manager token is still a worker. */
     private NodeRole wantedRole(NodeRole allowed) throws RejectedException {
         return request.getRole() == CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED
                 ? allowed
@@ -95,7 +95,7 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
                 return role.get();
             }
         } catch (IllegalArgumentException e) {
-            // The same answer: whoever has no token need not know why.
+            // Same error as for a wrong token: a caller without a valid token gets no details.
         }
         throw new RejectedException(RejectedException.Kind.INVALID, "a valid join token is necessary to join this cluster: get one with"
                 + " 'mure swarm join-token worker|manager' on a manager");

@@ -9,14 +9,16 @@ import dev.mure.v1.NodeEnrolment;
 import java.util.Optional;
 
 /**
- * A node that was let in, or goes on being so: what its certificate is to say, and who is to sign it. The signature is made after the
- * commit and not on the leader's thread.
+ * The result of enrolling a node or renewing its enrolment: the identity for its certificate, and the CA that signs it.
+ * Signing happens after the commit, off the leader's thread.
  *
- * @param answer without the certificate
+ * @param response the response without the certificate
  */
 record EnrolmentResult(NodeIdentity identity, ClusterAuthority authority, IssueCertificateResponse answer) {
 
-    /** What is noted of it. A request that is repeated leaves the key before the first one where it is. */
+    /**
+     * Returns the enrolment to store for the node. A retry with the same key leaves the previous key digest unchanged.
+     */
     static NodeEnrolment noted(Optional<Node> known, NodeRole role, ByteString key) {
         NodeEnrolment before = known.map(Node::getEnrolment).orElseGet(NodeEnrolment::getDefaultInstance);
         NodeEnrolment.Builder next = before.toBuilder().setRole(ClusterAuthority.role(role)).setKeyDigest(key);

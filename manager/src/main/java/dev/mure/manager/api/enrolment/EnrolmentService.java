@@ -35,7 +35,10 @@ import java.time.InstantSource;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** Signs certificates. Behind {@link LeaderForwarding} its methods reach this class only where this manager leads. */
+/**
+ * The gRPC service that issues node certificates. Behind {@link LeaderForwarding}, calls reach this class only on the
+ * leader.
+ */
 public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
 
     private static final Duration OWN_CONFIRMATION = Duration.ofSeconds(5);
@@ -45,10 +48,10 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     private final InstantSource wallTime;
 
     /**
-     * The service of one manager.
+     * Creates the service of one manager.
      *
-     * @param random for serial numbers
-     * @param wallTime what certificates are dated by
+     * @param random the source of serial numbers
+     * @param wallTime the clock that dates certificates
      */
     public EnrolmentService(Decisions decisions, RandomGenerator random, InstantSource wallTime) {
         this.decisions = decisions;
@@ -87,9 +90,9 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     }
 
     /**
-     * Notes which root is behind the certificate of this manager itself, where it leads.
+     * Records which root issued this manager's own certificate. Works only on the leader.
      *
-     * @throws IOException with one line that says why it is not noted
+     * @throws IOException with a one-line reason if the root was not recorded
      */
     public void confirmOwn(RootCertificate root, NodeIdentity self) throws IOException, InterruptedException {
         try {
@@ -103,7 +106,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     @Override
     public void getStanding(GetStandingRequest request, StreamObserver<GetStandingResponse> out) {
         String nodeId = Caller.current().nodeId();
-        // Decided on, so that a manager that leads no longer does not answer.
+        // Runs as a decision, so that a deposed leader does not respond.
         UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> DecisionResult.unchanged(
                 GetStandingResponse.newBuilder()
                         .setStanding(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
@@ -142,10 +145,10 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     }
 
     /**
-     * Signs the next certificate of this manager itself, where it leads. That takes no connection, so it works even when the present
-     * certificate has expired.
+     * Signs this manager's own next certificate. Works only on the leader, and needs no connection, so it succeeds even
+     * if the current certificate has expired.
      *
-     * @throws IOException with one line that says why there is none
+     * @throws IOException with a one-line reason if no certificate was issued
      */
     public CertificateEnroller.Signed renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
         try {

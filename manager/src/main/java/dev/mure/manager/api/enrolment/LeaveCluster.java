@@ -15,10 +15,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node's agent leaves. At first that is only noted: the planners replace its tasks, which are told to stop. When it has ended, with
- * all of its tasks, the node is down at once: nothing runs there, so nobody has to wait for the grace.
+ * Handles an agent leaving the cluster. The first request only marks the node as leaving: the planners replace its
+ * tasks, which are asked to stop. Once the agent and all of its tasks have stopped, the node is marked down
+ * immediately, because nothing runs there and the grace period is unnecessary.
  *
- * @param ended the agent serves no longer
+ * @param agentStopped true if the agent has stopped serving
  */
 public record LeaveCluster(String nodeId, boolean ended) implements Decision<LeaveClusterResponse> {
 

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Lets a node come back that shows no certificate, since the time of the one that it has is over or has not come. It is who it says if its
- * request is for the key that the state has of it at this moment, with which the request is signed. Changes nothing: it gets a certificate for that
- * key.
+ * Readmits a node that presents no certificate, because its certificate has expired or is not yet valid. The node is
+ * authenticated if its certificate request is for, and signed with, the key that the state currently has for it.
+ * Changes no state: the node gets a certificate for that same key.
  */
 record RejoinNode(String nodeId, CertificateRequest certificateRequest) implements Decision<EnrolmentResult> {
 
@@ -49,7 +49,7 @@ record RejoinNode(String nodeId, CertificateRequest certificateRequest) implemen
                                 .build()));
     }
 
-    /** A node that was away while the root was replaced is trusted by nobody until it brings a new token. */
+    /** A node that was offline during a root rotation is not trusted until it presents a new join token. */
     private static boolean isOfPresentRoot(Node node, ClusterAuthority authority) {
         return authority.trustedRoots().stream().anyMatch(root -> RootRotationRule.usesCertificateOf(node, root));
     }

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Notes the next key of a node that has a certificate, unless it was removed. The role is what the state says by then; a node that it
- * does not know, because the end of its history is lost, keeps the one that its certificate says.
+ * Records the next key of a node that has a certificate, unless the node was removed. The role comes from the current
+ * state. A node that is missing from the state, because the tail of the history was lost, keeps the role in its
+ * certificate.
  */
 record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) implements Decision<EnrolmentResult> {
 

@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * How operators replace the cluster's root.
+ * Validates an operator's root rotation request and turns it into a decision.
  *
- * @param random for keys and secrets; a secure one
- * @param wallTime what certificates are dated by
+ * @param random a secure source of keys and secrets
+ * @param wallTime the clock that dates certificates
  */
 public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
 

@@ -17,14 +17,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** The cluster's root as operators see it: without its key. */
+/** Builds the operator's view of the cluster's root CA, without its key. */
 public final class RootViews {
 
     private static final int MOST_AWAITED_SHOWN = 100;
 
     private RootViews() {}
 
-    /** How it is at a state time. */
+    /** Returns the view at the given state time. */
     public static RootView of(ClusterState state, long nowMillis) {
         ClusterTrust trust = state.cluster().map(Cluster::getTrust).orElse(ClusterTrust.getDefaultInstance());
         List<Node> awaited = RootRotationRule.awaited(state);
@@ -47,7 +47,7 @@ public final class RootViews {
         return view.build();
     }
 
-    /** From when to when the root is good that signs; empty if that is so now. */
+    /** Returns the validity period of the signing root if that root is not valid at {@code now}; otherwise empty. */
     public static Optional<String> datesOfOneNotGood(ClusterState state, Instant now) {
         try {
             RootCertificate root = ClusterAuthority.of(state).authority().root();
@@ -57,7 +57,7 @@ public final class RootViews {
         }
     }
 
-    /** SHA-256 of the root that signs. */
+    /** Returns the SHA-256 digest of the signing root. */
     static ByteString digest(ClusterTrust trust) {
         return trust.hasRotation()
                 ? trust.getRotation().getRootDigest()

@@ -26,13 +26,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Begins to replace the cluster's root. In place of a replacement that is under way it begins anew: nodes trust the present root until the
- * end, so it does not matter how far that one was.
+ * Starts a root rotation. A rotation that is already in progress is replaced: nodes trust the current root until a
+ * rotation completes, so its progress does not matter.
  *
- * @param own the new authority; empty: a new one is made
- * @param absentGrace how long nodes that are down are waited for
- * @param random for keys and secrets; a secure one
- * @param now wall time
+ * @param suppliedCa the new CA; if empty, one is generated
+ * @param absentGrace how long to wait for nodes that are down
+ * @param random a secure source of keys and secrets
+ * @param now wall-clock time
  */
 public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrace, RandomGenerator random, Instant now)
         implements
@@ -69,7 +69,7 @@ public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrac
                 RotateRootResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }
 
-    /** A node of a build before this one would trust nobody who has a certificate of the new root. */
+    /** A node of an older version would not trust any certificate issued by the new root. */
     private static void requireThatAllCanFollow(ClusterState state) throws RejectedException {
         Optional<Node> silent = state.nodes()
                 .stream()

@@ -1,4 +1,4 @@
-/** How nodes get certificates, and hear which ones they are to have. */
+/** Issues node certificates, and determines which certificate each node should have. */
 @NullMarked
 package dev.mure.manager.api.enrolment;
 

@@ -6,30 +6,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Wakes those that wait for a leader when it is worth looking again who leads. Take {@link #latest} before looking, so that nothing is
- * missed between the look and the wait. Any number may wait; one thread tells.
+ * Wakes the threads that wait for a leader when the leader may have changed. Read {@link #generation} before checking
+ * the leader, so that no change is missed between the check and the wait. Any number of threads may wait; a single
+ * thread signals.
  */
 public final class LeaderChangeSignal {
 
-    /** Its one party is whoever brings news: each begins a phase. */
+    /** Its only party is the signalling thread, so each signal starts a new phase. */
     private final Phaser phases = new Phaser(1);
 
-    /** Somebody else leads now, or nobody. Never blocks. */
+    /** Signals that there is a new leader, or none. Never blocks. */
     public void tell() {
         int _ = phases.arrive();
     }
 
-    /** Names the news that there has been so far. */
+    /** Returns a token for the signals so far, to pass to {@link #await}. */
     int latest() {
         return phases.getPhase();
     }
 
-    /** Waits until there is news after that, for so long at most. */
+    /** Waits for a signal after the given generation, or until the timeout elapses. */
     void await(int seen, Duration atMost) throws InterruptedException {
         try {
             int _ = phases.awaitAdvanceInterruptibly(seen, atMost.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            // Looking again without news does no harm.
+            // Checking again without a signal is harmless.
         }
     }
 }

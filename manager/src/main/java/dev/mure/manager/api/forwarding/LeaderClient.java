@@ -31,28 +31,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The way from this manager, which does not lead, to the one that does. */
+/** The client with which a follower calls the leader. */
 public final class LeaderClient {
 
-    /** Header of a request that came from another manager: it is not passed on again. */
+    /** Marks a request forwarded by another manager, which is not forwarded again. */
     public static final Metadata.Key<String> FORWARDED =
             Metadata.Key.of("mure-forwarded", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** While an answer is awaited the leader is asked for its term this often; two misses and it counts as dead. */
+    /**
+     * Interval at which the leader is probed for its term while a response is pending. After two missed probes the
+     * leader is considered dead.
+     */
     private static final Duration PROBE_PERIOD = Duration.ofMillis(400);
 
     private static final int PROBES_MISSED = 2;
 
-    /** What became of a request. */
+    /** The outcome of a request to the leader. */
     public sealed interface Outcome<R> {
 
-        /** The leader's answer. */
+        /** The leader's response. */
         record Answered<R>(R message) implements Outcome<R> {}
 
-        /** The leader's error, or an outcome that nobody knows. */
+        /** The leader returned an error, or the outcome is unknown. */
         record Failed<R>(Status status, Metadata trailers) implements Outcome<R> {}
 
-        /** Certainly not applied. */
+        /** The request was definitely not applied. */
         record NotTaken<R>(String why) implements Outcome<R> {}
     }
 
@@ -68,17 +71,17 @@ public final class LeaderClient {
         this.channels = channels;
     }
 
-    /** Node id of this manager. */
+    /** Returns this manager's node id. */
     public String selfId() {
         return selfId;
     }
 
-    /** Whether this manager is elected; it may not have begun yet, or have stopped already. */
+    /** True if this manager is the elected leader. Its term may not be open yet, or may already be closed. */
     boolean isHere() {
         return leadership.leaderId().filter(selfId::equals).isPresent();
     }
 
-    /** The gRPC address of the leader, if another manager leads and is known. */
+    /** Returns the leader's gRPC address, if the leader is known and is another manager. */
     public Optional<String> address() {
         return leadership.leaderId()
                 .filter(id -> !id.equals(selfId))
@@ -88,16 +91,22 @@ public final class LeaderClient {
                 .filter(address -> !address.isEmpty());
     }
 
-    /** Asks the leader in this manager's own name. Within the caller's context: its deadline and its cancellation hold. */
+    /**
+     * Calls the leader with this manager's own identity. Runs in the caller's context, whose deadline and cancellation
+     * apply.
+     */
     public <Q, R> Outcome<R> ask(MethodDescriptor<Q, R> method, Q request, Duration timeout)
             throws InterruptedException {
         Optional<String> address = address();
         return address.isPresent() ? ask(address.get(), method, request, timeout, new Metadata()) : nobody();
     }
 
-    /** Passes on the request of the current caller, unless the leader would store what it does not know without a word. */
+    /**
+     * Forwards the current caller's request, unless it has fields that the leader does not support and would silently
+     * store.
+     */
     <Q, R> Outcome<R> passOn(MethodDescriptor<Q, R> method, Q request, Duration timeout) throws InterruptedException {
-        // Looked up once: who leads next may not know what this one does.
+        // Resolve the leader only once, because the next leader may have a lower feature level.
         Optional<String> address = address();
         if (address.isEmpty()) {
             return nobody();
@@ -172,7 +181,7 @@ public final class LeaderClient {
                 return answer.get(PROBE_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
             } catch (TimeoutException e) {
                 missed = answers(channel) ? 0 : missed + 1;
-                // Where nobody believes in it any more one miss is enough.
+                // If this manager no longer considers it the leader, one missed probe is enough.
                 if (missed == PROBES_MISSED || (missed > 0 && !address().equals(Optional.of(address)))) {
                     answer.cancel(true);
                 }
@@ -180,7 +189,7 @@ public final class LeaderClient {
         }
     }
 
-    /** Whether the manager at the other end is alive: any answer will do. */
+    /** True if the remote manager is alive: any response counts. */
     private static boolean answers(Channel channel) {
         try {
             GetTermResponse _ = term(channel);
@@ -215,7 +224,7 @@ public final class LeaderClient {
         return new Outcome.Failed<>(unknown.getStatus(), Statuses.trailers(unknown));
     }
 
-    /** Whether the request may have left this process. */
+    /** Detects whether the request may have left this process. */
     private static final class SentTracer extends ClientStreamTracer.Factory {
 
         private final AtomicBoolean created = new AtomicBoolean();

@@ -22,21 +22,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has requests that only the leader can grant answered by the leader, whichever manager they reach: here when this manager leads,
- * else there, with one hop at most. What was certainly not applied is tried again while the patience lasts, so that a short
- * election is a delay and not an error; what may have been applied never is.
+ * Routes requests that only the leader can handle, whichever manager receives them: they run locally on the leader, and
+ * are otherwise forwarded with at most one hop. A request that was definitely not applied is retried until the timeout,
+ * so that a short election causes a delay rather than an error. A request that may have been applied is never retried.
  *
- * <p>For unary methods whose handlers answer before they return.
+ * <p>Only for unary methods whose handlers respond before they return.
  */
 public final class LeaderForwarding implements ServerInterceptor {
 
-    /** For a caller that set no deadline. */
+    /** Upper bound of {@link #timeLeft}; also applies to callers without a deadline. */
     static final Duration LONGEST = Duration.ofSeconds(20);
 
-    /** Without news, since not all that keeps a leader from answering makes any. */
+    /**
+     * Delay before a retry without a leader change, because not every failure to reach the leader is followed by a
+     * signal.
+     */
     private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
 
-    /** What was passed on waits no longer for this manager to begin, so that its sender can look elsewhere. */
+    /**
+     * Maximum time that a forwarded request waits for this manager's term to open, so that the sender can try another
+     * manager.
+     */
     private static final Duration BEGINNING = Duration.ofMillis(250);
 
     private final Decisions decisions;
@@ -46,9 +52,9 @@ public final class LeaderForwarding implements ServerInterceptor {
     private final Duration timeout;
 
     /**
-     * That of one manager.
+     * Creates the interceptor of one manager.
      *
-     * @param quorum while it is lost nobody waits for a leader
+     * @param quorum while it is lost, requests do not wait for a leader
      * @param timeout how long a request may wait for a leader
      */
     public LeaderForwarding(Decisions decisions, LeaderClient leader, LeaderChangeSignal news, Quorum quorum, Duration timeout) {
@@ -65,12 +71,12 @@ public final class LeaderForwarding implements ServerInterceptor {
         if (!MethodRules.leaderAnswers(MethodSchema.of(call.getMethodDescriptor()))) {
             return next.startCall(call, headers);
         }
-        // One more than there may be, so that a second message is seen.
+        // Request one more message than a unary call may have, so that a second one is delivered too.
         call.request(2);
         return new Collecting<>(call, headers, next);
     }
 
-    /** Waits for the whole request, then sees to its answer on the caller's (virtual) thread. */
+    /** Waits for the complete request, then handles it on the caller's (virtual) thread. */
     private final class Collecting<Q, R> extends ServerCall.Listener<Q> {
         private final ServerCall<Q, R> call;
         private final Metadata headers;
@@ -163,15 +169,15 @@ public final class LeaderForwarding implements ServerInterceptor {
     }
 
     /**
-     * How long a request waits for a leader, or for something else without which it is refused. A quarter of the caller's time is
-     * left to it, so that it hears that nothing was done instead of giving up without knowing.
+     * Returns how long a request may wait for a leader, or for another precondition. A quarter of the caller's time is
+     * reserved, so that the caller receives a definite rejection instead of timing out with an unknown outcome.
      */
     public static Duration waiting(Duration timeout, Duration timeLeft) {
         Duration most = timeLeft.dividedBy(4).multipliedBy(3);
         return timeout.compareTo(most) < 0 ? timeout : most;
     }
 
-    /** Time that the caller still gives. */
+    /** Returns the time left until the caller's deadline, at most {@link #MAX_TIME_LEFT}. */
     public static Duration timeLeft() {
         return Optional.ofNullable(Context.current().getDeadline())
                 .map(callers -> Math.max(0, callers.timeRemaining(TimeUnit.NANOSECONDS)))
@@ -194,7 +200,7 @@ public final class LeaderForwarding implements ServerInterceptor {
         }
     }
 
-    /** Keeps a handler's answer back until it is known that it stands. */
+    /** Holds back a handler's response until it is known to be final. */
     private static final class CapturingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         private Metadata headers = new Metadata();
         private Optional<R> message = Optional.empty();
@@ -206,7 +212,7 @@ public final class LeaderForwarding implements ServerInterceptor {
 
         @Override
         public void request(int numMessages) {
-            // The message is there already.
+            // The message has already been received.
         }
 
         @Override

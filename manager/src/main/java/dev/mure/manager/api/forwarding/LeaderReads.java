@@ -19,14 +19,17 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Reads from this manager's own state, after the leader confirmed how far it must be applied. Nothing is harmed by asking twice, so
- * whatever fails is tried again while the patience lasts.
+ * Serves linearizable reads from this manager's own state, after the leader has confirmed the index that must be
+ * applied. Reads are idempotent, so every failure is retried until the timeout.
  */
 public final class LeaderReads implements ClusterReads {
 
-    /** Without news. */
+    /** Delay before a retry without a leader change. */
     private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
-    /** One try: confirming takes a round trip, and a leader that went silent must not eat up the whole patience. */
+    /**
+     * Timeout of one attempt. A confirmation takes one round trip, and an unresponsive leader must not use up the whole
+     * timeout.
+     */
     private static final Duration ONE_TRY = Duration.ofMillis(1_500);
 
     private final Decisions decisions;
@@ -38,10 +41,10 @@ public final class LeaderReads implements ClusterReads {
     private final Duration patience;
 
     /**
-     * Reads at this manager.
+     * Creates the reads of one manager.
      *
-     * @param readIndex this manager's own barrier, asked while it leads
-     * @param quorum while it is lost no read waits for a leader
+     * @param readIndex this manager's own read barrier, used while it is the leader
+     * @param quorum while it is lost, reads do not wait for a leader
      * @param timeout how long a read may wait for a leader
      */
     public LeaderReads(Decisions decisions, ReadIndex readIndex, LeaderClient leader, LeaderChangeSignal news,

@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Connections to the gRPC doors of other managers, one per address, made when needed and closed when unused. A connection that
- * failed is replaced by a fresh one at the next call, so that nobody waits out a back-off for a manager that is up again.
+ * A pool of gRPC channels to other managers, one per address, created on demand and closed when idle. A failed channel
+ * is replaced at the next call, so that callers do not wait out a backoff for a manager that is up again.
  */
 public final class ManagerChannels implements AutoCloseable {
 
     private static final Duration UNUSED_AFTER = Duration.ofMinutes(5);
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
-    /** The least that the library allows. What notices a dead manager sooner are the probes of {@link LeaderClient}. */
+    /** The minimum that gRPC allows. The probes of {@link LeaderClient} detect a dead manager sooner. */
     private static final Duration KEEPALIVE = Duration.ofSeconds(10);
     private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(1);
 
@@ -38,9 +38,9 @@ public final class ManagerChannels implements AutoCloseable {
     private boolean closed;
 
     /**
-     * An empty pool.
+     * Creates an empty pool.
      *
-     * @param tls how this manager shows itself, and whom it accepts
+     * @param tls this manager's certificate and trusted roots
      * @param nanoTime monotonic time in nanoseconds
      */
     public ManagerChannels(SslContext tls, LongSupplier nanoTime) {
@@ -49,7 +49,7 @@ public final class ManagerChannels implements AutoCloseable {
     }
 
     /**
-     * The connection to a manager. Every call on it needs a deadline.
+     * Returns the channel to a manager. Every call on it needs a deadline.
      *
      * @param address HOST:PORT
      */
@@ -94,12 +94,12 @@ public final class ManagerChannels implements AutoCloseable {
         }
     }
 
-    /** How many connections are kept. */
+    /** Returns the number of pooled channels. */
     synchronized int size() {
         return pool.size();
     }
 
-    /** Ends all connections and the calls on them. */
+    /** Closes all channels and cancels their calls. */
     @Override
     public synchronized void close() {
         closed = true;

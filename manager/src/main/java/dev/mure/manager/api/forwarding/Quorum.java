@@ -4,17 +4,23 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Whether enough managers answer for a leader to be possible. A port: the manager keeps asking the others. Any thread may call it;
- * it never blocks.
+ * Reports whether enough managers are reachable to elect a leader. The implementation probes the other managers
+ * continuously. Thread-safe; never blocks.
  */
 public interface Quorum {
 
-    /** One line that names who does not answer; empty while a leader is known, or enough managers answer for one to be elected. */
+    /**
+     * Returns a one-line message that names the unreachable managers; empty while a leader is known or enough managers
+     * are reachable to elect one.
+     */
     Optional<String> lost();
 
-    /** Wall time since when this manager knows no leader; empty while it knows one. */
+    /** Returns the wall-clock time since which this manager has known no leader; empty while it knows one. */
     Optional<Instant> leaderlessSince();
 
-    /** Wall time since when that manager has not answered; empty while it does, and for this one. */
+    /**
+     * Returns the wall-clock time since which the given manager has been unreachable; empty if it is reachable or is
+     * this manager.
+     */
     Optional<Instant> silentSince(String nodeId);
 }

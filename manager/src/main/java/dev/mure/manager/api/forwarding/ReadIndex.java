@@ -4,13 +4,15 @@ import dev.mure.manager.replication.leader.NotLeadingException;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
 
-/** The leader's confirmation of a read. A port: {@code raft} has the barrier. */
+/**
+ * The leader's confirmation of a linearizable read (Raft's ReadIndex). Implemented by the read barrier in {@code raft}.
+ */
 public interface ReadIndex {
 
     /**
-     * The position of the log that a linearizable read must have applied, after a majority confirmed this manager's term.
+     * Returns the log index that a linearizable read must wait for, after a quorum has confirmed this manager's term.
      *
-     * @throws NotLeadingException this manager does not lead, or can't be sure
+     * @throws NotLeadingException if this manager is not the leader, or cannot confirm that it is
      */
     long confirm(Duration timeout) throws NotLeadingException, TimeoutException, InterruptedException;
 }

@@ -1,4 +1,4 @@
-/** How a manager that does not lead gets an answer from the one that does. */
+/** Forwards requests from a follower to the leader, and serves linearizable reads. */
 @NullMarked
 package dev.mure.manager.api.forwarding;
 

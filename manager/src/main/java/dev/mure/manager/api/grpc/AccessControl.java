@@ -31,14 +31,15 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who calls and lets only those calls through that the {@link AccessTable} allows. Who calls is what the certificate of the
- * connection says, whose chain and cluster the handshake has checked; a manager that passes a call on names the caller.
+ * Authenticates each call and authorizes it against the {@link AccessTable}. The caller is identified by the
+ * connection's certificate, whose chain and cluster the TLS handshake has verified. A manager that forwards a call
+ * names the original caller in a header.
  */
 public final class AccessControl implements ServerInterceptor {
 
     private static final Attributes.Key<Peer> PEER = Attributes.Key.create("mure-peer");
     private static final Attributes.Key<Boolean> TOO_MANY = Attributes.Key.create("mure-too-many-connections");
-    /** What is asked by those who have nothing to show yet, or nothing that counts. */
+    /** The method called by nodes that have no certificate yet, or no valid one. */
     private static final String ENROLMENT = EnrolmentGrpc.getIssueCertificateMethod().getFullMethodName();
 
     private final AppliedState state;
@@ -47,9 +48,9 @@ public final class AccessControl implements ServerInterceptor {
     private final ConnectionCounts connections = new ConnectionCounts();
 
     /**
-     * That of a manager.
+     * Creates the access control of one manager.
      *
-     * @param wallTime what certificates are dated by
+     * @param wallTime the clock against which certificate expiry is checked
      * @param nanoTime monotonic time in nanoseconds
      */
     public AccessControl(AppliedState state, InstantSource wallTime, LongSupplier nanoTime) {
@@ -59,8 +60,8 @@ public final class AccessControl implements ServerInterceptor {
     }
 
     /**
-     * For a door that finds out by itself who calls, and that nobody reaches but through it: it names the caller by
-     * {@link Caller#headers}. Whom it does not name is nobody.
+     * Returns an interceptor that trusts the caller given by {@link Caller#headers}. Only for services that are
+     * reachable solely through a server that authenticates callers itself. A call without the header is anonymous.
      */
     public static ServerInterceptor named() {
         return new ServerInterceptor() {
@@ -73,9 +74,9 @@ public final class AccessControl implements ServerInterceptor {
     }
 
     /**
-     * Who a certificate that a handshake has accepted makes the caller.
+     * Returns the caller for a certificate that a TLS handshake has accepted.
      *
-     * @throws StatusException if its holder is not let in at present
+     * @throws StatusException if the holder is currently denied access
      */
     public Caller admit(X509Certificate certificate) throws StatusException {
         Peer peer = Peer.of(certificate);
@@ -86,7 +87,10 @@ public final class AccessControl implements ServerInterceptor {
         return present(peer);
     }
 
-    /** Reads a connection's certificate once, for all calls on it, and counts the connections of each. */
+    /**
+     * Returns a filter that parses a connection's certificate once for all of its calls, and counts the connections of
+     * each peer.
+     */
     ServerTransportFilter peers() {
         return new ServerTransportFilter() {
             @Override
@@ -97,7 +101,7 @@ public final class AccessControl implements ServerInterceptor {
 
             @Override
             public void transportTerminated(@Nullable Attributes attributes) {
-                // One whose handshake failed has none.
+                // A connection whose handshake failed has no peer.
                 Peer peer = attributes == null ? null : attributes.get(PEER);
                 if (peer != null) {
                     connections.closed(peer.name());
@@ -132,7 +136,10 @@ public final class AccessControl implements ServerInterceptor {
                 : Status.PERMISSION_DENIED.withDescription(method + " is not for " + caller.words()));
     }
 
-    /** A manager that was made a worker may not have heard of it yet, and its client has done nothing wrong. */
+    /**
+     * Rejects the call as retryable: a demoted manager may not have learned of its demotion yet, and its client has
+     * done nothing wrong.
+     */
     private static <Q, R> ServerCall.Listener<Q> refuseWhatWasPassedOn(ServerCall<Q, R> call) {
         call.close(Status.UNAVAILABLE.withDescription("the request was passed on by a node that manages no more"),
                 Statuses.notTaken());
@@ -144,7 +151,7 @@ public final class AccessControl implements ServerInterceptor {
         return new ServerCall.Listener<>() {};
     }
 
-    /** What a manager passes on was counted at its own door. */
+    /** Checks the connection and rate limits. Calls that a manager forwards were already counted by that manager. */
     private Optional<Status> excess(ServerCall<?, ?> call, Peer peer) {
         if (Boolean.TRUE.equals(call.getAttributes().get(TOO_MANY))) {
             return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription("too many connections of " + peer.name()
@@ -165,8 +172,8 @@ public final class AccessControl implements ServerInterceptor {
     }
 
     /**
-     * Operators' certificates are looked at for each call, since their connections live on. Nodes renew theirs long before the end,
-     * and their connections live on as well.
+     * Checks an operator's certificate for expiry and revocation on every call, because connections are long-lived.
+     * Node certificates are not checked: nodes renew them long before they expire, but keep their connections open.
      */
     private Optional<Status> objection(Peer peer) {
         if (peer.operatorsCertificate.isEmpty()) {
@@ -183,14 +190,17 @@ public final class AccessControl implements ServerInterceptor {
                 : Optional.empty();
     }
 
-    /** A manager that was made a worker has no more power, whatever its certificate says. */
+    /** Treats a demoted manager as a worker, regardless of its certificate. */
     private Caller present(Peer peer) {
         return peer.caller.kind() == Caller.Kind.MANAGER && state.current().keyRevoked(peer.keyDigest)
                 ? peer.caller.asWorker()
                 : peer.caller;
     }
 
-    /** Who passes a call on may not have heard yet that its caller was made a worker; the leader has. */
+    /**
+     * Returns the original caller of a forwarded call, otherwise the peer. The forwarding manager may not know yet that
+     * the caller was demoted; the leader does.
+     */
     private Caller caller(Caller peer, Metadata headers) {
         if (peer.kind() != Caller.Kind.MANAGER || !headers.containsKey(Caller.HEADER)) {
             return peer;
@@ -216,10 +226,10 @@ public final class AccessControl implements ServerInterceptor {
     }
 
     /**
-     * The other end of a connection.
+     * The remote end of a connection.
      *
-     * @param name by which its connections are counted, and which is told to it
-     * @param keyDigest SHA-256 of its public key; empty of nobody
+     * @param name the key by which its connections are counted; also appears in errors sent to the peer
+     * @param keyDigest SHA-256 of its public key; empty for an anonymous peer
      */
     private record Peer(Caller caller, String name, ByteString keyDigest,
             Optional<X509Certificate> operatorsCertificate) {
@@ -236,7 +246,7 @@ public final class AccessControl implements ServerInterceptor {
                 return new Peer(caller, caller.words(), ByteString.copyFrom(Certificates.keyDigest(certificate)),
                         caller.operator().isEmpty() ? Optional.empty() : Optional.of(certificate));
             } catch (CertificateException e) {
-                // One that is neither a node's nor an operator's does not pass the handshake.
+                // A certificate that is neither a node's nor an operator's does not pass the handshake.
                 return UNKNOWN;
             }
         }

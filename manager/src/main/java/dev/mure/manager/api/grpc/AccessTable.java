@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Who may call what: as the schema says of our own methods. What nobody is named for nobody may call. */
+/**
+ * Maps each gRPC method to the kinds of caller that may call it. The rules for Mure's own methods come from the schema.
+ * A method without a rule is denied to all.
+ */
 final class AccessTable {
 
     private static final Set<Caller.Kind> EVERYBODY = EnumSet.allOf(Caller.Kind.class);
@@ -58,7 +61,7 @@ final class AccessTable {
         };
     }
 
-    /** Whether such a caller may call a method, by its full name. */
+    /** True if this kind of caller may call the method with the given full name. */
     static boolean allows(Caller.Kind caller, String method) {
         return TABLE.getOrDefault(method, Set.of()).contains(caller);
     }

@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps those in bounds who have no certificate yet: per address, and all of them together. */
+/** Rate-limits callers that have no certificate yet, both per address and in total. */
 final class AnonymousRateLimiter {
 
-    /** A user of IPv6 has at least so much of an address to himself (RFC 6177). */
+    /** An IPv6 end site controls at least a /64 prefix (RFC 6177). */
     private static final int IPV6_PREFIX_BYTES = 8;
     private static final String ALL = "all";
 
@@ -28,7 +28,10 @@ final class AnonymousRateLimiter {
         all = new RateLimiter(Limits.ALL_UNKNOWN_CALLS_AT_ONCE, Limits.ALL_UNKNOWN_CALLS_PER_SECOND, 1, nanoTime);
     }
 
-    /** Why a call from an address is not taken; empty if it is. One that is refused for its own rate does not count for all. */
+    /**
+     * Returns the status with which to reject a call from this address; empty if the call is allowed. A call rejected
+     * by the per-address limit does not count towards the total.
+     */
     Optional<Status> objection(@Nullable SocketAddress from) {
         String who = who(from);
         if (!each.allows(who)) {
@@ -41,7 +44,7 @@ final class AnonymousRateLimiter {
                         .withDescription("too many calls without a certificate: try again in a second"));
     }
 
-    /** The address without its port; of IPv6 the part that one user has. */
+    /** Returns the address without its port; for IPv6, its /64 prefix. */
     static String who(@Nullable SocketAddress from) {
         InetAddress address = from instanceof InetSocketAddress internet ? internet.getAddress() : null;
         if (address == null) {

@@ -25,23 +25,23 @@ import org.slf4j.MDC;
 import org.slf4j.event.Level;
 
 /**
- * Logs each call that answers once: who asked for what, and what became of it. A change that a client asks for is told at INFO,
- * on the manager that was asked and on the leader, with the client's request id in both; other calls at DEBUG. Whatever a handler
- * logs on its own thread has the request id too, as {@link #REQUEST} of the log's context.
+ * Logs each unary call with its caller, method and outcome. Client writes are logged at INFO with the client's request
+ * id, both on the receiving manager and on the leader; other calls are logged at DEBUG. Messages that a handler logs on
+ * its own thread also carry the request id, under the MDC key {@link #REQUEST}.
  */
 public final class CallLogger implements ServerInterceptor {
 
-    /** Name of the request id in the log's context. */
+    /** MDC key of the request id. */
     static final String REQUEST = "request";
 
-    /** Hears of every call that ended. Must not block. */
+    /** Is notified of every completed call. Must not block. */
     public interface Listener {
 
         /**
-         * A call has ended.
+         * Called when a call has completed.
          *
-         * @param method {@code Service/Method}, the service without its package
-         * @param took from the whole request to the end of the answer
+         * @param method {@code Service/Method}, without the service's package
+         * @param latency the time from the complete request to the end of the response
          */
         void ended(String method, Status.Code code, Duration took);
     }
@@ -50,14 +50,14 @@ public final class CallLogger implements ServerInterceptor {
 
     private static final double TENTH_OF_A_MILLI = TimeUnit.MICROSECONDS.toNanos(100);
     private static final int LONGEST_ID = 64;
-    /** A client's id must not look like something else in a log. */
+    /** Prevents log injection through a client's request id. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
 
     private final Listener listener;
     private final LongSupplier nanoTime;
 
     /**
-     * A log of calls.
+     * Creates a logger.
      *
      * @param nanoTime monotonic time in nanoseconds
      */
@@ -76,7 +76,7 @@ public final class CallLogger implements ServerInterceptor {
         return new Heard<>(next.startCall(logged, headers), logged);
     }
 
-    /** The request id of a message that has a place for one. */
+    /** Returns the sanitized request id, if the message has such a field. */
     private static Optional<String> requestId(Object message) {
         if (message instanceof Message request) {
             FieldDescriptor field = request.getDescriptorForType().findFieldByName(REQUEST);
@@ -106,7 +106,7 @@ public final class CallLogger implements ServerInterceptor {
             request = requestId(message);
         }
 
-        /** Runs the handler with the request id in its log. */
+        /** Runs the handler with the request id in the MDC. */
         void handled(Runnable handler) {
             Optional<String> id = request.filter(text -> !text.isEmpty());
             id.ifPresent(text -> MDC.put(REQUEST, text));

@@ -4,26 +4,26 @@ import dev.mure.manager.state.limits.Limits;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
-/** How many connections each peer has, so that one of them does not take them all. Thread-safe. */
+/** Counts the connections of each peer, so that a single peer cannot use them all. Thread-safe. */
 public final class ConnectionCounts {
 
     private final ConcurrentMap<String, Integer> open = new ConcurrentHashMap<>();
 
     /**
-     * A connection was made.
+     * Counts a new connection.
      *
-     * @return whether the peer may have that many
+     * @return true if the peer is still within its limit
      */
     boolean opened(String peer) {
         return open.merge(peer, 1, Integer::sum) <= Limits.CONNECTIONS_OF_ONE;
     }
 
-    /** A connection has ended, wanted or not. */
+    /** Counts a closed connection, whether or not it was within the limit. */
     void closed(String peer) {
         open.computeIfPresent(peer, (_, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Peers that have any. */
+    /** Returns the number of peers with an open connection. */
     int peers() {
         return open.size();
     }

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The gRPC server of a manager, with health and reflection. Handlers run on virtual threads. */
+/** The gRPC server of a manager, with the health and reflection services. Handlers run on virtual threads. */
 public final class GrpcServer implements AutoCloseable {
 
     private final Server server;
@@ -33,13 +33,13 @@ public final class GrpcServer implements AutoCloseable {
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("grpc-", 0).factory());
 
     /**
-     * A door that is not open yet.
+     * Creates a server that is not listening yet.
      *
-     * @param address where to listen; port 0 takes a free one
-     * @param tls how this manager shows itself, and whose certificates it accepts
-     * @param access who may call what
-     * @param obstacle why this manager can't serve, if it can't
-     * @param services with their interceptors
+     * @param address the listen address; port 0 picks a free port
+     * @param tls this manager's certificate and trusted roots
+     * @param access authenticates and authorizes calls
+     * @param notServingReason the reason why this manager cannot serve, if any
+     * @param services the services, with their interceptors
      */
     public GrpcServer(InetSocketAddress address, SslContext tls, AccessControl access,
             Supplier<Optional<String>> obstacle, List<ServerServiceDefinition> services) {
@@ -51,12 +51,12 @@ public final class GrpcServer implements AutoCloseable {
                 .executor(handlers)
                 .maxInboundMessageSize(Limits.MESSAGE_BYTES)
                 .maxInboundMetadataSize(Limits.HEADER_BYTES)
-                // By itself it grows to 8 MB for each call.
+                // By default the window grows to 8 MB per call.
                 .flowControlWindow(Limits.UNREAD_BYTES)
                 .maxConcurrentCallsPerConnection(Limits.CALLS_OF_A_CONNECTION)
                 .maxRstFramesPerWindow(Limits.RESETS, (int) Limits.RESETS_WITHIN.toSeconds())
                 .maxConnectionIdle(Limits.UNUSED.toMillis(), TimeUnit.MILLISECONDS)
-                // A peer that vanished without a word is noticed; one that asks too often is sent away.
+                // Detect peers that vanish silently, and disconnect peers that ping too often.
                 .keepAliveTime(Limits.KEEPALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(Limits.KEEPALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)
@@ -70,34 +70,34 @@ public final class GrpcServer implements AutoCloseable {
         server = builder.build();
     }
 
-    /** Many clients know no other. */
+    /** Many clients support only the v1alpha reflection service. */
     @SuppressWarnings("deprecation")
     private static BindableService olderReflection() {
         return ProtoReflectionService.newInstance();
     }
 
     /**
-     * Opens the door.
+     * Starts listening.
      *
-     * @throws IOException if the address can't be had
+     * @throws IOException if the address cannot be bound
      */
     public void start() throws IOException {
         server.start();
         healthy(true);
     }
 
-    /** The port that it listens on. */
+    /** Returns the port that the server listens on. */
     public int port() {
         return server.getPort();
     }
 
-    /** What the health service answers, for the server as a whole and for each of its services. */
+    /** Sets the health status of the server as a whole and of each of its services. */
     public void healthy(boolean serving) {
         ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
         healthNames.forEach(name -> health.setStatus(name, status));
     }
 
-    /** Takes no new calls, gives those under way that long to end, then ends them. */
+    /** Stops accepting calls, waits up to {@code grace} for the running calls, then cancels them. */
     public void stop(Duration grace) throws InterruptedException {
         if (server.isTerminated()) {
             return;
@@ -111,7 +111,7 @@ public final class GrpcServer implements AutoCloseable {
         handlers.shutdown();
     }
 
-    /** Ends it at once. */
+    /** Stops the server immediately. */
     @Override
     public void close() {
         try {

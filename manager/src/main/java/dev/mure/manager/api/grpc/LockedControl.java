@@ -18,21 +18,21 @@ import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 
-/** The Control API of a manager that is locked: it can be unlocked, and says at every other call that it must be. */
+/** The Control API of a locked manager: accepts the unlock call and rejects all others. */
 public final class LockedControl extends ControlGrpc.ControlImplBase {
 
-    /** In Docker's words. */
+    /** Uses Docker's wording. */
     public static final String LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
             + " \"mure swarm unlock\" to unlock it.";
 
-    /** What is locked. */
+    /** The resource that the unlock key opens. */
     public interface Lock {
 
         /**
-         * Opens it.
+         * Unlocks the resource.
          *
-         * @throws WrongUnlockKeyException if that is not its key
-         * @throws IOException if what is behind it can't be read
+         * @throws WrongUnlockKeyException if the key does not match
+         * @throws IOException if the locked data cannot be read
          */
         void open(UnlockKey key) throws WrongUnlockKeyException, IOException;
     }
@@ -43,7 +43,7 @@ public final class LockedControl extends ControlGrpc.ControlImplBase {
         this.lock = lock;
     }
 
-    /** The service. */
+    /** Returns the service definition. */
     public static ServerServiceDefinition of(Lock lock) {
         return ServerInterceptors.intercept(new LockedControl(lock), new NothingElse());
     }

@@ -12,8 +12,8 @@ import io.grpc.Status;
 import java.util.Optional;
 
 /**
- * Refuses requests that are larger than any sensible one, whatever they ask: in all, in the length of a list, in the length of a text.
- * Handlers behind it may go through lists without counting.
+ * Rejects unreasonably large requests to any method, by total size, list length and string length. Handlers behind this
+ * interceptor can iterate over lists without checking their size.
  */
 public final class RequestLimits implements ServerInterceptor {
 
@@ -43,7 +43,7 @@ public final class RequestLimits implements ServerInterceptor {
         };
     }
 
-    /** What is wrong with a request; empty if nothing is. */
+    /** Returns the limit that the request exceeds, as an error message; empty if there is none. */
     static Optional<String> fault(Message request) {
         try {
             RequestSizes.check(request);

@@ -1,4 +1,4 @@
-/** The gRPC door: who comes in, what each may call, and what is written down of it. */
+/** The gRPC server, with authentication, authorization, limits and call logging. */
 @NullMarked
 package dev.mure.manager.api.grpc;
 

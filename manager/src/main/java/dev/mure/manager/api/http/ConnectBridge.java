@@ -31,8 +31,8 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Serves gRPC services over HTTP/1.1 in the manner of the Connect protocol: {@code POST /SERVICE/METHOD}, messages as protobuf or
- * JSON. No compression. Methods that stream both ways are beyond the protocol: see {@link DuplexCall}.
+ * Serves gRPC services over HTTP/1.1 with the Connect protocol: {@code POST /SERVICE/METHOD}, with messages as protobuf
+ * or JSON. Compression is not supported. Bidirectional streaming is outside the protocol; see {@link DuplexCall}.
  */
 public final class ConnectBridge extends Handler.Abstract {
 
@@ -45,18 +45,20 @@ public final class ConnectBridge extends Handler.Abstract {
     private final Callers callers;
     private final HttpTimeouts timeout;
 
-    /** Finds out who makes a request. */
+    /** Identifies the caller of an HTTP request. */
     public interface Callers {
 
         /**
-         * Who it is.
+         * Returns the caller.
          *
-         * @throws StatusException if that one is not let in
+         * @throws StatusException if the caller is denied access
          */
         Caller of(Request request) throws StatusException;
     }
 
-    /** @param timeout how long clients may take */
+    /**
+     * @param timeouts the time limits for clients
+     */
     public ConnectBridge(InProcessChannel calls, Callers callers, HttpTimeouts timeout) {
         this.calls = calls;
         this.callers = callers;
@@ -65,7 +67,7 @@ public final class ConnectBridge extends Handler.Abstract {
                 calls.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/').toList();
         for (ServerServiceDefinition service : calls.services()) {
             for (MethodDescriptor<?, ?> method : service.getServiceDescriptor().getMethods()) {
-                @SuppressWarnings("unchecked") // Services are generated from protobuf.
+                @SuppressWarnings("unchecked") // All services are generated from protobuf.
                 MethodDescriptor<Message, Message> messages = (MethodDescriptor<Message, Message>) method;
                 methods.put('/' + method.getFullMethodName(), messages);
             }
@@ -133,7 +135,7 @@ public final class ConnectBridge extends Handler.Abstract {
         }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/connect+" + codec.get().id());
         response.getHeaders().put(HttpHeader.CACHE_CONTROL, "no-store");
-        // The rest of the connection is ours, so that its end can be noticed while nothing is sent.
+        // Do not reuse the connection, so that a disconnect can be detected while nothing is being sent.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         ByteBuffer end;
         Context.CancellableContext context = Context.current().withCancellation();
@@ -156,7 +158,7 @@ public final class ConnectBridge extends Handler.Abstract {
         } catch (StatusRuntimeException e) {
             end = StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(e.getStatus(), e.getTrailers()).endOfStream());
         } catch (IOException e) {
-            // Nobody reads any more.
+            // The client has disconnected.
             callback.failed(e);
             return;
         } catch (Exception e) {
@@ -184,7 +186,7 @@ public final class ConnectBridge extends Handler.Abstract {
         }
     }
 
-    /** The frame that ends a stream without an error. */
+    /** Returns the frame that ends a stream successfully. */
     static ByteBuffer wellEnded() {
         return StreamFrame.of(StreamFrame.END_OF_STREAM, EMPTY_END);
     }
@@ -199,7 +201,7 @@ public final class ConnectBridge extends Handler.Abstract {
             PrototypeMarshaller<Message> marshaller = (PrototypeMarshaller<Message>) method.getRequestMarshaller();
             return codec.parse(bytes, Objects.requireNonNull(marshaller.getMessagePrototype()));
         } catch (IOException | IllegalStateException e) {
-            // Gson's own complaints reach here as both.
+            // Gson's parse errors arrive as either of these exceptions.
             throw Status.INVALID_ARGUMENT
                     .withDescription("the request body is not a valid " + codec.id() + " message: " + firstLine(e))
                     .asException();
@@ -229,7 +231,7 @@ public final class ConnectBridge extends Handler.Abstract {
         }
     }
 
-    /** With the client's deadline, if it sets one. The services bound their own waits. */
+    /** Returns call options with the client's deadline, if it sets one. The services bound their own waits. */
     private static CallOptions options(Request request) throws StatusException {
         String millis = request.getHeaders().get("Connect-Timeout-Ms");
         if (millis == null) {

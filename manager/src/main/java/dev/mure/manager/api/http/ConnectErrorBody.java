@@ -12,11 +12,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An error in the Connect protocol's form.
+ * An error in the Connect protocol's format.
  *
- * @param httpStatus what HTTP calls it; streams, which have answered 200 already, don't use it
- * @param code the protocol's name of the gRPC code
- * @param detail name of the (empty) message that says more of it, if there is one
+ * @param httpStatus the HTTP status code; unused for streams, which have already responded with 200
+ * @param code the protocol's name for the gRPC status code
+ * @param detail the type name of the (empty) error detail message, if there is one
  */
 record ConnectErrorBody(int httpStatus, String code, String message, Optional<String> detail) {
 
@@ -30,12 +30,12 @@ record ConnectErrorBody(int httpStatus, String code, String message, Optional<St
                 Optional.ofNullable(trailers).map(all -> all.get(Statuses.DETAIL)));
     }
 
-    /** {@code {"code":…,"message":…}}. */
+    /** Returns {@code {"code":…,"message":…}}. */
     byte[] json() {
         return object().toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The last message of a stream that failed. */
+    /** Returns the last message of a failed stream. */
     byte[] endOfStream() {
         JsonObject end = new JsonObject();
         end.add("error", object());

@@ -7,7 +7,7 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Scheduler;
 
-/** Cuts a connection when something on it takes too long, however busy it looks meanwhile. */
+/** Closes a connection when an operation on it takes too long, even if the connection is not idle. */
 final class ConnectionTimeout implements AutoCloseable {
 
     private final Scheduler.Task task;
@@ -16,14 +16,17 @@ final class ConnectionTimeout implements AutoCloseable {
         this.task = task;
     }
 
-    /** From now on, until it is closed. */
+    /** Starts the timeout; closing the returned object cancels it. */
     static ConnectionTimeout of(Request request, Duration limit) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
         return new ConnectionTimeout(request.getComponents().getScheduler().schedule(endPoint::close, limit.toMillis(),
                 TimeUnit.MILLISECONDS));
     }
 
-    /** The same until an answer has gone out. */
+    /**
+     * Starts a timeout that is cancelled when the returned callback completes, that is, when the response has been
+     * sent.
+     */
     static Callback until(Callback callback, Request request, Duration limit) {
         ConnectionTimeout timing = of(request, limit);
         return Callback.from(callback, timing::close);

@@ -8,8 +8,8 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Notices that the client of a streamed answer closed its connection while there is nothing to write. Only for connections that end
- * with the answer: whatever the client still sends is thrown away.
+ * Detects that the client of a streamed response has closed its connection while there is nothing to write. Only for
+ * connections that end with the response, because any further input from the client is discarded.
  */
 final class DisconnectDetector implements Callback {
 
@@ -21,10 +21,10 @@ final class DisconnectDetector implements Callback {
         this.gone = gone;
     }
 
-    /** Watches from now on; the request's body must have been read. */
+    /** Starts watching. The request body must already have been read. */
     static void watch(Request request, Runnable gone) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
-        // A quiet stream is none that hangs.
+        // A quiet stream is not a stalled one.
         endPoint.setIdleTimeout(0);
         endPoint.tryFillInterested(new DisconnectDetector(endPoint, gone));
     }
@@ -44,7 +44,7 @@ final class DisconnectDetector implements Callback {
                 return;
             }
         } catch (IOException e) {
-            // As good as an end.
+            // Treated as a disconnect.
         }
         gone.run();
     }

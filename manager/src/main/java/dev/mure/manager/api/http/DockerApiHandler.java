@@ -28,7 +28,7 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
 
-/** HTTP as clients of Docker's speak it, in front of {@link DockerApi}. */
+/** Adapts the HTTP requests of Docker clients to {@link DockerApi}. */
 public final class DockerApiHandler extends Handler.Abstract {
 
     private static final String LAST_SHOWN = PollState.class.getName();
@@ -38,7 +38,9 @@ public final class DockerApiHandler extends Handler.Abstract {
     private final DockerApi api;
     private final HttpTimeouts timeout;
 
-    /** @param timeout how long clients may take */
+    /**
+     * @param timeouts the time limits for clients
+     */
     public DockerApiHandler(InProcessChannel calls, ConnectBridge.Callers callers, DockerApi api, HttpTimeouts timeout) {
         this.calls = calls;
         this.callers = callers;
@@ -49,7 +51,7 @@ public final class DockerApiHandler extends Handler.Abstract {
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
         DockerResponse answer;
-        // Of an answer that goes on for long the calls begin with the request, so they end with it.
+        // The calls behind a streamed response start in this context, so that they are cancelled when the request ends.
         Context.CancellableContext context = Context.current().withCancellation();
         Context before = context.attach();
         try {
@@ -114,16 +116,16 @@ public final class DockerApiHandler extends Handler.Abstract {
 
     private void stream(DockerResponse.Output output, Request request, Response response, Callback callback,
             Context.CancellableContext context) {
-        // The rest of the connection is ours, so that its end can be noticed while nothing is sent.
+        // Do not reuse the connection, so that a disconnect can be detected while nothing is being sent.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
         if (request.getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1) {
-            // docker-py takes what comes in another way for an error.
+            // docker-py treats a stream that is not chunked as an error.
             response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
         }
         DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
         StreamBody body = new StreamBody(response, timeout.message());
         try {
-            // Clients wait for the head before they wait for lines.
+            // Flush the headers, because clients wait for them before they wait for lines.
             body.write(BufferUtil.EMPTY_BUFFER);
             context.call(() -> {
                 output.writeTo(bytes -> body.write(ByteBuffer.wrap(bytes)));
@@ -131,7 +133,7 @@ public final class DockerApiHandler extends Handler.Abstract {
             });
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);
         } catch (Exception e) {
-            // Nobody reads any more.
+            // The client has disconnected.
             callback.failed(e);
         } finally {
             context.cancel(null);

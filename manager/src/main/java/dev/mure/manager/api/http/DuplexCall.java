@@ -28,15 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A method that streams both ways, over a connection that HTTP was only used to open: from then on each side sends the messages of a
- * stream, framed as in any other, whenever it likes. A side that has nothing to say sends pings, so that one that vanished is noticed.
+ * A bidirectional streaming call over an upgraded HTTP connection. After the upgrade either side may send messages at
+ * any time, framed as in other streams. An idle side sends pings, so that a vanished peer is detected.
  */
 final class DuplexCall extends AbstractConnection implements Connection.UpgradeTo {
 
     static final String PROTOCOL = "mure-stream";
 
     private static final Logger log = LoggerFactory.getLogger(DuplexCall.class);
-    /** Clients send a ping three times as often. */
+    /** Clients ping three times within this period. */
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
     private final MessageCodec codec;
@@ -52,12 +52,12 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         this.method = method;
     }
 
-    /** Whether a request asks for such a connection. */
+    /** True if the request asks for the upgrade to this protocol. */
     static boolean isWanted(Request request) {
         return PROTOCOL.equalsIgnoreCase(request.getHeaders().get(HttpHeader.UPGRADE));
     }
 
-    /** Answers a request by taking over its connection. */
+    /** Responds with 101 and takes over the request's connection. */
     static void open(Request request, Response response, Callback callback, Executor executor, MessageCodec codec,
             Channel channel, MethodDescriptor<Message, Message> method) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
@@ -70,7 +70,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         response.write(true, BufferUtil.EMPTY_BUFFER, callback);
     }
 
-    /** What the client sent right behind its request. */
+    /** Buffers the bytes that the client sent directly after its request. */
     @Override
     public void onUpgradeTo(ByteBuffer early) {
         received = BufferUtil.allocate(Math.max(1 << 14, early.remaining()));
@@ -85,7 +85,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
 
     @Override
     public void onFillable() {
-        // Read by a thread of our own.
+        // A dedicated thread does the reading.
     }
 
     private void run() {
@@ -104,7 +104,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            // Ends the thread that reads, too.
+            // Also ends the reader thread.
             getEndPoint().close();
         }
     }
@@ -172,7 +172,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         }
     }
 
-    /** Returns when the connection has taken it, so that a client that reads slowly slows down the task. */
+    /** Blocks until the bytes are written, so that a slow client applies backpressure to the task. */
     private synchronized void write(ByteBuffer bytes) throws IOException {
         try (Blocker.Callback written = Blocker.callback()) {
             getEndPoint().write(written, Objects.requireNonNull(bytes));

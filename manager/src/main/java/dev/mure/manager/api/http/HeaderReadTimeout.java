@@ -10,8 +10,8 @@ import org.eclipse.jetty.util.component.AbstractLifeCycle;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * Cuts connections whose client has begun a request, or has just connected, and does not get on with it: Jetty's idle timeout begins
- * anew with each byte. The time counts until the head of the request is there, TLS handshake included.
+ * Closes connections whose client has just connected or started a request but does not complete the request headers in
+ * time. Jetty's idle timeout is not enough, because every byte resets it. The timeout includes the TLS handshake.
  */
 final class HeaderReadTimeout extends AbstractLifeCycle implements Connection.Listener {
 
@@ -20,15 +20,17 @@ final class HeaderReadTimeout extends AbstractLifeCycle implements Connection.Li
     private final Map<Connection, Waiting> connections = new ConcurrentHashMap<>();
 
     /**
-     * What a connection looked like when it was looked at.
+     * The state of a connection at a check.
      *
-     * @param requests that have begun to be handled
-     * @param bytes that had come in when it was first seen waiting for the next one
-     * @param sinceNanos from when the time counts; of no meaning while nothing of the next request is there
+     * @param requests the number of requests whose handling has started
+     * @param bytes the bytes received when the connection was first seen waiting for the next request
+     * @param sinceNanos the start of the timeout; meaningless until the first byte of the next request arrives
      */
     private record Waiting(long requests, long bytes, long sinceNanos) {}
 
-    /** @param timeout until the head of a request is there */
+    /**
+     * @param timeout maximum time to receive the request headers
+     */
     HeaderReadTimeout(Duration timeout, Scheduler scheduler) {
         this.timeout = timeout;
         this.scheduler = scheduler;

@@ -9,16 +9,17 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * {@code GET /health/live}: 200 whenever somebody answers at all; a process that can't go on ends by itself.
- * {@code GET /health/ready}: 200 while this manager can serve, else 503 and, in the same JSON object, why not.
+ * Serves the health endpoints. {@code GET /health/live} always returns 200, because a process that cannot continue
+ * exits by itself. {@code GET /health/ready} returns 200 while this manager can serve, otherwise 503 with the reason in
+ * the same JSON object.
  */
 public final class HealthHandler extends Handler.Abstract {
 
-    /** Tells what is wrong. */
+    /** Reports why the manager is not ready. */
     @FunctionalInterface
     public interface Health {
 
-        /** One line, or empty when all is well. */
+        /** Returns a one-line reason; empty if the manager is ready. */
         Optional<String> trouble();
     }
 

@@ -53,27 +53,27 @@ public final class HttpApiServer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(HttpApiServer.class);
 
-    /** Clients that come all at once wait to be let in, instead of being turned away. */
+    /** Large enough that a burst of clients is queued instead of refused. */
     private static final int MAX_BACKLOG = 1_024;
     private static final int PLATFORM_THREADS = 16;
-    /** Of Jetty, for connections that are open when it shuts down. */
+    /** Makes Jetty leave the idle timeouts of open connections unchanged at shutdown. */
     private static final int KEEP_IDLE_TIMEOUTS = -1;
-    /** Of the kernel; one byte ends it. */
+    /** The kernel's limit, minus one byte for the terminator. */
     private static final int MAX_SOCKET_PATH = 107;
 
     /**
-     * The Unix socket.
+     * The Unix socket listener.
      *
-     * @param path of its file; who may write to it is an operator
-     * @param group whose members may; empty: that of the process
+     * @param path the socket file; anyone with write access to it is an operator
+     * @param group the group that gets write access; if empty, the group of this process
      */
     public record Socket(Path path, Optional<String> group) {}
 
     /**
-     * The TCP door.
+     * The TCP listener.
      *
-     * @param address where to listen; port 0 takes a free one
-     * @param tls how this manager shows itself, and whose certificates it accepts; who shows none is not heard
+     * @param address the listen address; port 0 picks a free port
+     * @param tls this manager's certificate and trusted roots; a client certificate is required
      */
     public record Tcp(InetSocketAddress address, SSLContext tls) {}
 
@@ -85,11 +85,11 @@ public final class HttpApiServer implements AutoCloseable {
     private final Optional<ServerConnector> tcpConnector;
 
     /**
-     * A door that is not open yet.
+     * Creates a server that is not listening yet.
      *
-     * @param tcp the TCP door, if there shall be one
-     * @param timeout how long clients may take
-     * @param handlers asked in turn, each declines what is not its own
+     * @param tcp the optional TCP listener
+     * @param timeouts the time limits for clients
+     * @param handlers tried in order; each declines the requests that are not its own
      */
     public HttpApiServer(Socket unixSocket, Optional<Tcp> tcp, HttpTimeouts timeout, List<Handler> handlers) {
         socket = unixSocket.path();
@@ -138,7 +138,7 @@ public final class HttpApiServer implements AutoCloseable {
         tls.setNeedClientAuth(true);
         tls.setRenegotiationAllowed(false);
         SslConnectionFactory factory = new SslConnectionFactory(tls, HttpVersion.HTTP_1_1.asString());
-        // It would hold host names against the certificate, in which there is only this manager's id.
+        // The customizer would check host names against the certificate, which contains only this manager's id.
         factory.setEnsureSecureRequestCustomizer(false);
         return factory;
     }
@@ -153,9 +153,9 @@ public final class HttpApiServer implements AutoCloseable {
     }
 
     /**
-     * Opens the door. A socket file that a dead process left is replaced.
+     * Starts listening. A stale socket file left by a dead process is replaced.
      *
-     * @throws IOException with one line that says what is in the way
+     * @throws IOException with a one-line reason if the server cannot listen
      */
     public void start() throws IOException {
         if (socket.toString().length() > MAX_SOCKET_PATH) {
@@ -200,12 +200,12 @@ public final class HttpApiServer implements AutoCloseable {
         throw new IOException("another process serves " + socket + ": stop it or use another data directory");
     }
 
-    /** The port of the TCP door. */
+    /** Returns the port of the TCP listener. */
     public int tcpPort() {
         return tcpConnector.orElseThrow().getLocalPort();
     }
 
-    /** Lets nobody in any more, gives requests under way that long to be answered, then closes. */
+    /** Stops accepting connections, waits up to {@code grace} for the requests in flight, then closes. */
     public void stop(Duration grace) throws InterruptedException {
         try {
             CompletableFuture<Void> closed = Graceful.shutdown(server);
@@ -219,7 +219,7 @@ public final class HttpApiServer implements AutoCloseable {
         close();
     }
 
-    /** Ends all connections and removes the socket file. */
+    /** Closes all connections and removes the socket file. */
     @Override
     public void close() {
         boolean ours = server.isStarted();
@@ -233,7 +233,7 @@ public final class HttpApiServer implements AutoCloseable {
         }
     }
 
-    /** What nobody else answers. */
+    /** Responds with 404 to the requests that no other handler accepts. */
     private static final class NothingThere extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {

@@ -9,7 +9,10 @@ import java.security.cert.X509Certificate;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
 
-/** Who calls at the HTTP door: on the Unix socket an operator, as its permissions say; on TCP whom the client certificate names. */
+/**
+ * Identifies HTTP callers. A client on the Unix socket is an operator, because the file permissions control access; a
+ * client on TCP is identified by its certificate.
+ */
 public final class HttpAuthentication implements ConnectBridge.Callers {
 
     private final AccessControl access;

@@ -12,19 +12,22 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * Knows on which connections a client waits for an answer. Those are not idle, and keep their time while the others are ended: Jetty
- * fails a request whose connection was idle, and cuts an answer that is just being written.
+ * Tracks the connections that have a request in flight. These are not idle, and keep their timeout while the other
+ * connections are closed at shutdown. Otherwise Jetty fails a request whose connection was idle, and aborts a response
+ * that is being written.
  */
 final class InFlightRequests extends Handler.Wrapper {
 
-    /** So long may a connection be quiet at the end; what a client has just sent arrives in less. */
+    /** Idle timeout during shutdown; long enough for data that a client has just sent to arrive. */
     private static final Duration LAST_PAUSE = Duration.ofMillis(50);
 
     private final Duration idle;
     private final Set<EndPoint> awaiting = new HashSet<>();
     private boolean ending;
 
-    /** @param idle how long a connection may be quiet otherwise */
+    /**
+     * @param idleTimeout the idle timeout outside shutdown
+     */
     InFlightRequests(Duration idle, Handler handler) {
         super(handler);
         this.idle = idle;
@@ -39,7 +42,7 @@ final class InFlightRequests extends Handler.Wrapper {
         return super.handle(request, response, callback);
     }
 
-    /** As its connector knows it, without TLS. */
+    /** Returns the raw endpoint below TLS, which is the one that the connector tracks. */
     private static EndPoint connection(Request request) {
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         while (connection instanceof EndPoint.Wrapper wrapper) {
@@ -62,7 +65,7 @@ final class InFlightRequests extends Handler.Wrapper {
         }
     }
 
-    /** Ends each connection as soon as nothing is awaited on it. */
+    /** Closes each connection as soon as it has no request in flight. */
     synchronized void endOthers(Connector... connectors) {
         ending = true;
         Arrays.stream(connectors)

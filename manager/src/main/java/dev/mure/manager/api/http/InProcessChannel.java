@@ -15,8 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Calls of a manager's own gRPC services, interceptors included, for doors that speak something else. They go through an in-process transport,
- * whose deadlines, cancellation and flow control these doors rely on.
+ * A channel to the manager's own gRPC services, interceptors included, for servers that speak another protocol. Calls
+ * go through an in-process transport, because those servers rely on its deadlines, cancellation and flow control.
  */
 public final class InProcessChannel implements AutoCloseable {
 
@@ -27,10 +27,10 @@ public final class InProcessChannel implements AutoCloseable {
     private final ManagedChannel channel;
 
     /**
-     * Opens the way to them.
+     * Starts the in-process server and connects to it.
      *
-     * @param services that believe {@link Caller#headers}
-     * @throws IOException never, as nothing is bound
+     * @param services the services, which must trust {@link Caller#headers}
+     * @throws IOException never, because no address is bound
      */
     public InProcessChannel(List<ServerServiceDefinition> services) throws IOException {
         this.services = List.copyOf(services);
@@ -53,7 +53,7 @@ public final class InProcessChannel implements AutoCloseable {
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(caller.headers()));
     }
 
-    /** Ends the calls under way. */
+    /** Cancels the calls in flight. */
     @Override
     public void close() {
         channel.shutdownNow();

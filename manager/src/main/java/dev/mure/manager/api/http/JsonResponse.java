@@ -6,7 +6,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Short answers. */
+/** Sends short, non-streamed HTTP responses. */
 final class JsonResponse {
 
     private JsonResponse() {}
@@ -19,7 +19,7 @@ final class JsonResponse {
         send(response, callback, error.httpStatus(), "application/json", error.json());
     }
 
-    /** With an HTTP status of its own, for what never reached a method. */
+    /** Sends an error with an explicit HTTP status, for requests that never reached a gRPC method. */
     static void error(Response response, Callback callback, int httpStatus, Status status) {
         send(response, callback, httpStatus, "application/json", ConnectErrorBody.of(status).json());
     }

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How a message is written in a body: the two codecs that the Connect protocol knows. */
+/** The two message encodings of the Connect protocol. */
 enum MessageCodec {
     PROTO {
         @Override
@@ -27,7 +27,7 @@ enum MessageCodec {
         @Override
         Message parse(byte[] bytes, Message prototype) throws IOException {
             Message.Builder builder = prototype.newBuilderForType();
-            // Unknown fields are errors: a misspelt one would else be a default without a word.
+            // Unknown fields are errors, because a misspelt field would otherwise silently get its default.
             JsonFormat.parser()
                     .merge(new InputStreamReader(new ByteArrayInputStream(bytes), StandardCharsets.UTF_8), builder);
             return builder.build();
@@ -44,7 +44,7 @@ enum MessageCodec {
 
     abstract byte[] write(Message message) throws IOException;
 
-    /** The codec of a content type, parameters such as a charset left aside. */
+    /** Returns the codec for a content type, ignoring parameters such as the charset. */
     static Optional<MessageCodec> ofContentType(String contentType, String prefix) {
         String type = contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
         for (MessageCodec codec : values()) {
@@ -55,7 +55,7 @@ enum MessageCodec {
         return Optional.empty();
     }
 
-    /** Its name in content types. */
+    /** Returns the codec's name in content types. */
     String id() {
         return name().toLowerCase(Locale.ROOT);
     }

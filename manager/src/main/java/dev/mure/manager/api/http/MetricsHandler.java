@@ -10,10 +10,10 @@ import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** {@code GET /metrics} and the pages below it: figures as Prometheus reads it. */
+/** Serves {@code GET /metrics}, or a path below it, in the Prometheus format. */
 public final class MetricsHandler extends Handler.Abstract {
 
-    /** Finds what a page shows; that may take a while. */
+    /** Collects the metrics to serve; may block. */
     public interface Source {
         Metrics get() throws InterruptedException;
     }

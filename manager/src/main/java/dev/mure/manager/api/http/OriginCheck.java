@@ -12,12 +12,13 @@ import org.eclipse.jetty.util.Callback;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps web pages of others away from the TCP door: a browser that has an operator's certificate may be made to call it (forms,
- * scripts), but it can't be made to lie about the page it shows. On the Unix socket nothing is checked.
+ * Rejects cross-origin requests on the TCP listener (CSRF protection). A foreign page can make a browser that holds an
+ * operator's certificate send requests, with forms or scripts, but cannot forge the Origin header. Requests on the Unix
+ * socket are not checked.
  */
 final class OriginCheck extends Handler.Wrapper {
 
-    /** Wraps the door's handlers. */
+    /** Wraps the server's handlers. */
     OriginCheck(Handler handler) {
         super(handler);
     }

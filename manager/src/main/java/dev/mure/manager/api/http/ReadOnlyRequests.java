@@ -2,12 +2,12 @@ package dev.mure.manager.api.http;
 
 import org.eclipse.jetty.server.Request;
 
-/** Requests that only want to see a page. */
+/** Matches GET and HEAD requests. */
 final class ReadOnlyRequests {
 
     private ReadOnlyRequests() {}
 
-    /** Whether it is one, and for that path. */
+    /** True if this is a GET or HEAD request for the given path. */
     static boolean of(Request request, String path) {
         boolean reads = request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
         return reads && Request.getPathInContext(request).equals(path);

@@ -10,18 +10,21 @@ import java.time.Duration;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 
-/** The body of a request, up to a limit. */
+/** Reads request bodies, with a size limit. */
 final class RequestBody {
 
-    /** So much of a body that is too long is read and thrown away, for the client to be ready to hear the answer. */
+    /**
+     * Up to this much of an oversized body is read and discarded, so that the client is ready to receive the error
+     * response.
+     */
     private static final int MAX_DISCARDED_BYTES = 32 << 20;
 
     private RequestBody() {}
 
     /**
-     * Reads it.
+     * Reads the whole body.
      *
-     * @param timeout after which the connection is cut
+     * @param timeout the time after which the connection is closed
      */
     static byte[] read(Request request, Duration timeout) throws StatusException {
         try (ConnectionTimeout _ = ConnectionTimeout.of(request, timeout); InputStream in = Content.Source.asInputStream(request)) {
@@ -46,7 +49,7 @@ final class RequestBody {
         }
     }
 
-    /** The one message of a body of enveloped messages. */
+    /** Extracts the single message from a body of enveloped messages. */
     static byte[] onlyEnvelope(byte[] body) throws StatusException {
         ByteBuffer in = ByteBuffer.wrap(body);
         if (in.remaining() < StreamFrame.HEADER_BYTES) {

@@ -10,15 +10,17 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /**
- * The body of a streamed answer. A write returns when the connection has taken it, so a client that reads slowly slows down
- * whoever writes, and one that reads nothing for long is given up.
+ * The body of a streamed response. A write blocks until the connection has accepted the data, so a slow client applies
+ * backpressure to the writer, and a client that stops reading times out.
  */
 final class StreamBody {
 
     private final Response response;
     private final Duration timeout;
 
-    /** @param timeout until a message has gone out */
+    /**
+     * @param timeout maximum time to write one message
+     */
     StreamBody(Response response, Duration timeout) {
         this.response = response;
         this.timeout = timeout;

@@ -2,15 +2,15 @@ package dev.mure.manager.api.http;
 
 import java.nio.ByteBuffer;
 
-/** The frame around each message of a stream: a byte of flags, four bytes of length, the message. */
+/** The frame around each message of a stream: one byte of flags, four bytes of length, then the message. */
 final class StreamFrame {
 
     static final int HEADER_BYTES = 5;
     static final byte MESSAGE = 0;
-    /** The last one of a stream: JSON that says how it ended. */
+    /** The last frame of a stream: JSON with the final status. */
     static final byte END_OF_STREAM = 2;
 
-    /** On a connection for both directions: somebody is there. */
+    /** A keep-alive on a bidirectional connection. */
     static final byte PING = 4;
 
     private StreamFrame() {}

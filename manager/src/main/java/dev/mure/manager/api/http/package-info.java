@@ -1,9 +1,10 @@
 /**
- * The HTTP door of a manager: on a Unix socket in its data directory, and on TCP when asked for. It serves the Control API in the
- * manner of the Connect protocol, bridged from the gRPC definitions without knowing their methods, and the health page; further
- * pages are handlers that {@link dev.mure.manager.api.http.HttpApiServer} is given.
+ * The HTTP server of a manager, on a Unix socket in its data directory and optionally on TCP. It serves the Control API
+ * with the Connect protocol, bridged generically from the gRPC definitions, and the health endpoints. Further endpoints
+ * are handlers passed to {@link dev.mure.manager.api.http.HttpApiServer}.
  *
- * <p>Neighbours: {@code api} has the definitions; Jetty does HTTP. Handlers block and run on virtual threads.
+ * <p>Related packages: {@code api} has the service definitions; Jetty implements HTTP. Handlers block and run on
+ * virtual threads.
  */
 @NullMarked
 package dev.mure.manager.api.http;

@@ -3,15 +3,15 @@ package dev.mure.manager.api.metrics;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Whether a manager can serve. */
+/** The readiness metric of a manager. */
 public final class HealthMetrics {
 
     private HealthMetrics() {}
 
     /**
-     * Adds them.
+     * Registers the metric.
      *
-     * @param obstacle why it can't
+     * @param notServingReason the reason why the manager cannot serve, if any
      */
     public static void add(Metrics metrics, Supplier<Optional<String>> obstacle) {
         metrics.gauge("mure_ready", "1 while this manager can serve, else 0; /health/ready says why not.",

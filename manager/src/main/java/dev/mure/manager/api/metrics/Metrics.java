@@ -20,32 +20,32 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of one manager: where they are declared, and their text. Names begin with {@code mure_}. Thread-safe. */
+/** The metrics registry of one manager, and its text exposition. Names start with {@code mure_}. Thread-safe. */
 public final class Metrics {
 
-    /** Upper bounds in seconds, from what a quick disk needs for a commit to what a client waits for at most. */
+    /** Histogram bucket bounds in seconds, from a commit on a fast disk to the longest time that a client waits. */
     private static final double[] LATENCY_SECONDS =
             {0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 
     /**
-     * All metrics at a moment.
+     * One scrape of all metrics.
      *
-     * @param contentType with the version of the format
+     * @param contentType the content type, including the format version
      */
     public record Page(String contentType, String text) {}
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final ExpositionFormats formats = ExpositionFormats.init();
 
-    /** Adds what the process and its virtual machine tell: {@code process_…} and {@code jvm_…}. */
+    /** Registers the process and JVM metrics: {@code process_…} and {@code jvm_…}. */
     public void addProcess() {
         JvmMetrics.builder().register(registry);
     }
 
     /**
-     * Writes them out.
+     * Renders all metrics.
      *
-     * @param accept what the reader asks for, as in HTTP; without it Prometheus' plain text
+     * @param accept the HTTP Accept header; if null, the Prometheus text format is used
      */
     public Page page(@Nullable String accept) throws IOException {
         ExpositionFormatWriter writer = formats.getOpenMetricsTextFormatWriter().accepts(accept)
@@ -56,53 +56,56 @@ public final class Metrics {
         return new Page(writer.getContentType(), text.toString(StandardCharsets.UTF_8));
     }
 
-    /** What goes up and down, looked at when it is asked for. */
+    /** Registers a gauge that is evaluated at each scrape. */
     void gauge(String name, String help, DoubleSupplier value) {
         GaugeWithCallback.builder().name(name).help(help).callback(to -> to.call(value.getAsDouble()))
                 .register(registry);
     }
 
-    /** The same; left out while its value is not known. */
+    /** Registers a gauge that is omitted while its value is unknown. */
     void gaugeIfKnown(String name, String help, Supplier<OptionalDouble> value) {
         GaugeWithCallback.builder().name(name).help(help)
                 .callback(to -> value.get().ifPresent(known -> to.call(known)))
                 .register(registry);
     }
 
-    /** The same, with a value per label. */
+    /** Registers a gauge with one label. */
     void gauges(String name, String help, String label, Consumer<GaugeWithCallback.Callback> values) {
         gauges(name, help, List.of(label), values);
     }
 
-    /** The same, with several labels. */
+    /** Registers a gauge with several labels. */
     void gauges(String name, String help, List<String> labels, Consumer<GaugeWithCallback.Callback> values) {
         GaugeWithCallback.builder().name(name).help(help).labelNames(labels.toArray(String[]::new)).callback(values)
                 .register(registry);
     }
 
-    /** What only grows, counted elsewhere per labels; the name ends with {@code _total}. */
+    /** Registers a labelled counter whose values are maintained elsewhere. The name ends with {@code _total}. */
     void counters(String name, String help, List<String> labels, Consumer<CounterWithCallback.Callback> values) {
         CounterWithCallback.builder().name(name).help(help).labelNames(labels.toArray(String[]::new)).callback(values)
                 .register(registry);
     }
 
-    /** What only grows while the process runs, counted elsewhere; the name ends with {@code _total}. */
+    /**
+     * Registers a counter whose value is maintained elsewhere, for the lifetime of the process. The name ends with
+     * {@code _total}.
+     */
     void counter(String name, String help, LongSupplier value) {
         CounterWithCallback.builder().name(name).help(help).callback(to -> to.call((double) value.getAsLong()))
                 .register(registry);
     }
 
-    /** What is counted here, per labels. */
+    /** Registers a labelled counter that the caller increments. */
     Counter counter(String name, String help, String... labels) {
         return Counter.builder().name(name).help(help).labelNames(labels).register(registry);
     }
 
-    /** Quantiles that are measured elsewhere. */
+    /** Registers a summary whose quantiles are measured elsewhere. */
     void summary(String name, String help, Consumer<SummaryWithCallback.Callback> values) {
         SummaryWithCallback.builder().name(name).help(help).callback(values).register(registry);
     }
 
-    /** Seconds that something took. */
+    /** Registers a histogram of durations in seconds. */
     Histogram latency(String name, String help, String... labels) {
         return Histogram.builder().name(name).help(help).labelNames(labels).classicOnly()
                 .classicUpperBounds(LATENCY_SECONDS).withoutExemplars().register(registry);

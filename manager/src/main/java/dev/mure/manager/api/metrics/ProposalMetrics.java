@@ -8,7 +8,10 @@ import io.prometheus.metrics.core.metrics.Histogram;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/** What a leader proposes to the log and what becomes of it, over all terms of the process. */
+/**
+ * Metrics of the log entries that this manager proposes as leader and of their outcomes, across all terms of the
+ * process.
+ */
 public final class ProposalMetrics {
 
     private static final double NANOS = 1e9;
@@ -20,7 +23,7 @@ public final class ProposalMetrics {
     private final LongAdder underWay = new LongAdder();
 
     /**
-     * Adds them.
+     * Registers the metrics.
      *
      * @param nanoTime monotonic time in nanoseconds
      */
@@ -38,7 +41,7 @@ public final class ProposalMetrics {
                 "Time from proposing a log entry until it was committed and applied here.");
     }
 
-    /** The log of a term, with what goes through it measured. */
+    /** Wraps a term's log so that its proposals are measured. */
     public BatchLog measured(BatchLog log) {
         return batch -> {
             long begun = nanoTime.getAsLong();

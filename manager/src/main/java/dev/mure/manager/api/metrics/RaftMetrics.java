@@ -10,10 +10,10 @@ import io.prometheus.metrics.model.snapshots.Quantiles;
 import java.time.Duration;
 import java.util.Locale;
 
-/** What Raft is about, as one member sees it. */
+/** Raft metrics from the view of one member. */
 public final class RaftMetrics {
 
-    /** A follower answers several times in this time while it is alive. */
+    /** A live follower responds several times within this window. */
     private static final Duration HEARD_LATELY = Duration.ofSeconds(1);
 
     private final RaftMember member;
@@ -24,7 +24,7 @@ public final class RaftMetrics {
         measured = member.figures();
     }
 
-    /** Adds them. */
+    /** Registers the metrics. */
     public static void add(Metrics metrics, RaftMember member) {
         RaftMetrics raft = new RaftMetrics(member);
         raft.addPosition(metrics);
@@ -82,7 +82,7 @@ public final class RaftMetrics {
                 to -> tell(measured.logAppend(), to));
     }
 
-    /** Ratis keeps no sum. */
+    /** The sum is NaN, because Ratis does not track it. */
     private static void tell(RaftStats.Durations durations, SummaryWithCallback.Callback to) {
         to.call(durations.count(), Double.NaN, Quantiles.of(new Quantile(0.5, durations.median()),
                 new Quantile(0.99, durations.p99()), new Quantile(1, durations.longest())));

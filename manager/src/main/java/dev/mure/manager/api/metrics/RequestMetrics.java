@@ -6,7 +6,7 @@ import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Histogram;
 import java.time.Duration;
 
-/** The calls that came through the doors, by method. */
+/** Metrics of the API calls, by method. */
 public final class RequestMetrics implements CallLogger.Listener {
 
     private static final double NANOS = 1e9;
@@ -14,7 +14,7 @@ public final class RequestMetrics implements CallLogger.Listener {
     private final Counter calls;
     private final Histogram seconds;
 
-    /** Adds them. */
+    /** Registers the metrics. */
     public RequestMetrics(Metrics metrics) {
         calls = metrics.counter("mure_calls_total", "Calls of the APIs that ended, by method and gRPC status.",
                 "method",

@@ -2,12 +2,12 @@ package dev.mure.manager.api.metrics;
 
 import dev.mure.manager.api.dispatcher.Dispatcher;
 
-/** The agents that one manager serves. */
+/** Metrics of the agent sessions on one manager. */
 public final class SessionMetrics {
 
     private SessionMetrics() {}
 
-    /** Adds them. */
+    /** Registers the metrics. */
     public static void add(Metrics metrics, Dispatcher dispatcher) {
         metrics.gauge("mure_agent_sessions", "Agents that have a session with this manager.",
                 dispatcher::sessionCount);

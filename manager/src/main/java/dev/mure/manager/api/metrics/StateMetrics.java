@@ -27,7 +27,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToIntBiFunction;
 import java.util.stream.Collectors;
 
-/** What the cluster's state holds, as one manager has applied it, and how much of the disk it takes. */
+/** Metrics of the cluster state as one manager has applied it, and of its disk usage. */
 public final class StateMetrics {
 
     private static final double MILLIS = 1_000;
@@ -35,7 +35,7 @@ public final class StateMetrics {
 
     private StateMetrics() {}
 
-    /** Adds what the state holds. */
+    /** Registers the metrics of the state's contents. */
     public static void add(Metrics metrics, Supplier<ClusterState> state) {
         metrics.gauge("mure_state_index", "Transactions that the applied state has seen.",
                 () -> (double) state.get().index());
@@ -53,7 +53,7 @@ public final class StateMetrics {
                 to -> services(state.get(), ServiceViews::runningTasks, to));
     }
 
-    /** Adds what lies on the disk. What can't be read is left out. */
+    /** Registers the disk usage metrics. Values that cannot be read are omitted. */
     public static void addDisk(Metrics metrics, RaftMember member) {
         disk(metrics, "mure_raft_log_bytes", "Size of the log's files, with what is allocated in advance.", member,
                 use -> OptionalDouble.of((double) use.logBytes()));
@@ -90,7 +90,7 @@ public final class StateMetrics {
         to.call(state.requestCount(), "request");
     }
 
-    /** A slot whose task exited with 0 and is not restarted, as in a run-once service, lacks no task. */
+    /** A slot whose task exited with 0 and is not restarted, as in a run-once service, does not count as desired. */
     private static void desiredTasks(ClusterState state, GaugeWithCallback.Callback to) {
         services(state, (views, service) -> {
             long finished = Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream())
@@ -99,7 +99,7 @@ public final class StateMetrics {
         }, to);
     }
 
-    /** As {@code service ls} counts. Jobs are left out: their tasks are meant to end. */
+    /** Counts as {@code service ls} does. Jobs are omitted, because their tasks are meant to exit. */
     private static void services(ClusterState state, ToIntBiFunction<ServiceViews, Service> count,
             GaugeWithCallback.Callback to) {
         ServiceViews views = new ServiceViews(state);
@@ -107,14 +107,14 @@ public final class StateMetrics {
                 .forEach(service -> to.call(count.applyAsInt(views, service), service.getName()));
     }
 
-    /** Nobody knows what has become of tasks on nodes that are down: they count as running nowhere. */
+    /** Tasks on nodes that are down count as unknown, not as running, because their actual state is not known. */
     private static void tasks(ClusterState state, GaugeWithCallback.Callback to) {
         List<Task> known = state.tasks().stream().filter(task -> !EffectiveTaskState.lost(state, task)).toList();
         tally(known, task -> task.getStatus().getState(), TaskState.values(), "TASK_STATE_", to);
         to.call((double) state.tasks().size() - known.size(), "unknown");
     }
 
-    /** All states, those that nothing is in included. */
+    /** Reports a count for every state, including zero counts. */
     private static <T, S extends Enum<S>> void tally(Collection<T> objects, Function<T, S> stateOf, S[] states,
             String prefix, GaugeWithCallback.Callback to) {
         Map<S, Long> counts = objects.stream().collect(Collectors.groupingBy(stateOf, Collectors.counting()));

@@ -11,7 +11,10 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** What tasks use. It is of the whole cluster and makes nodes work, so it is not among what a manager measures of itself. */
+/**
+ * Metrics of the resource usage of tasks. They cover the whole cluster and put load on the nodes, so they are separate
+ * from a manager's own metrics.
+ */
 public final class UsageMetrics {
 
     private static final double NANOS = 1e9;
@@ -19,7 +22,7 @@ public final class UsageMetrics {
 
     private UsageMetrics() {}
 
-    /** By service and by node. */
+    /** Returns the totals by service and by node. */
     public static Metrics ofSums(GetUsageResponse usage) {
         Metrics metrics = new Metrics();
         sums(metrics, "service", usage.getServicesList(), ServiceUsage::getServiceName, ServiceUsage::getUsage);
@@ -29,7 +32,7 @@ public final class UsageMetrics {
         return metrics;
     }
 
-    /** Each by itself. */
+    /** Returns the metrics of individual tasks. */
     public static Metrics ofTasks(List<TaskUsage> tasks) {
         Metrics metrics = new Metrics();
         metrics.gauges("mure_task_memory_bytes", "Memory that a task uses.", TASK_LABELS,
@@ -51,7 +54,10 @@ public final class UsageMetrics {
                 name, each -> usage.apply(each).getNanoCpus() / NANOS);
     }
 
-    /** A service that is being removed shares its name with its successor, and so may nodes. */
+    /**
+     * Sums by name, because a service that is being removed shares its name with its successor, and nodes may share a
+     * name too.
+     */
     private static <T> void byName(Metrics metrics, String metric, String help, String label, List<T> all,
             Function<T, String> name, ToDoubleFunction<T> value) {
         metrics.gauges(metric, help, label,

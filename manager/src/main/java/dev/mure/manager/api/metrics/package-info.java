@@ -1,6 +1,6 @@
 /**
- * What a manager measures, in the words of Prometheus. It asks the other packages when it is itself asked; only what happens between
- * two questions is counted as it happens. The only package that sees the Prometheus library.
+ * The Prometheus metrics of a manager. Values are read from the other packages at scrape time; only events between two
+ * scrapes are counted as they happen. No other package uses the Prometheus library.
  */
 @NullMarked
 package dev.mure.manager.api.metrics;

@@ -15,7 +15,7 @@ import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Asks agents through the managers that hold their sessions. */
+/** Routes a query to an agent through the manager that holds the agent's session. */
 public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries here, ManagerChannels channels)
         implements
             AgentQueries {

@@ -30,8 +30,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a manager saw of its agents, as changes. Harmless when repeated: what the state already says makes no mutation, and the
- * guards of the others see to what changes meanwhile. Openings come first, so that what the same report observed in them counts.
+ * Turns a manager's report about its agents into mutations. Idempotent: facts that the state already has produce no
+ * mutation, and the guards of the other mutations handle concurrent changes. Session openings come first, so that
+ * observations from those sessions in the same report are accepted.
  */
 public record AgentReport(ReportRequest report) implements Decision<ReportResponse> {
 
@@ -127,7 +128,9 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
         }
     }
 
-    /** @param opened by the same report, which makes the node ready */
+    /**
+     * @param opened true if the same report opened the session, which makes the node ready
+     */
     private static void noteTrouble(ClusterState pending, NodeObservations seen, boolean opened,
             List<Mutation> mutations) {
         boolean news = seen.hasTrouble() && (opened || pending.node(seen.getNodeId())

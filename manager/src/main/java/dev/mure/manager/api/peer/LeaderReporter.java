@@ -16,14 +16,16 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
 
-/** Reports to this manager's own leader loop while it leads, else to the leader over gRPC. */
+/** Sends reports to this manager's own leader loop while it is the leader, otherwise to the leader over gRPC. */
 public final class LeaderReporter implements AgentReporter {
 
     private final Decisions decisions;
     private final LeaderClient leader;
     private final RouteAcks routes;
 
-    /** @param routes where a leader remembers what nodes confirm */
+    /**
+     * @param routeAcks the leader's record of the routes that nodes have acknowledged
+     */
     public LeaderReporter(Decisions decisions, LeaderClient leader, RouteAcks routes) {
         this.decisions = decisions;
         this.leader = leader;

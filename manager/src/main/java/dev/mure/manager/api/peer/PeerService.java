@@ -47,7 +47,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** What managers ask of each other. Behind {@link LeaderForwarding} the leader's methods reach this class only where it leads. */
+/**
+ * The gRPC service for calls between managers. Behind {@link LeaderForwarding}, leader-only methods reach this class
+ * only on the leader.
+ */
 public final class PeerService extends PeerGrpc.PeerImplBase {
 
     private final Decisions decisions;
@@ -59,11 +62,11 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private final RouteAcks routes;
 
     /**
-     * The service of one manager.
+     * Creates the service of one manager.
      *
-     * @param keys the data keys that it has
-     * @param agents those whose sessions it holds
-     * @param routes where a leader remembers what nodes confirm
+     * @param keys this manager's data keys
+     * @param agents queries the agents whose sessions this manager holds
+     * @param routeAcks the leader's record of the routes that nodes have acknowledged
      */
     public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
             Supplier<KeyRing> keys, AgentQueries agents, RouteAcks routes) {
@@ -120,7 +123,10 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         });
     }
 
-    /** A node that never had an agent is nothing any more; the agent of another one leaves as well. */
+    /**
+     * Removes the manager from the node list. A node that never had an agent is deleted; on any other node the agent
+     * leaves as well.
+     */
     private static Decision<Boolean> unlist(ReleaseManagerRequest request) {
         return (pending, now) -> {
             Optional<Node> leaving = pending.node(request.getNodeId())
@@ -201,7 +207,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                 && !role.getRaftAddress().isEmpty() && !role.getGrpcAddress().isEmpty(),
                 "a manager that joins must name its node id, raft peer id, raft address and gRPC address");
         requireSelf(request.getNodeId());
-        // One that votes is stopped by its log, and released builds hang when they are stopped by both: it asks again until then.
+        // A voter is already stopped by its log, and released versions hang if this rejection stops them as well. A
+        // voter therefore gets an error that it retries until its log stops it.
         requireUpToDate(state.current(), request, membership.votes(role.getRaftPeerId())
                 ? RejectedException.Kind.FAILED_PRECONDITION
                 : RejectedException.Kind.INVALID);
@@ -217,7 +224,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         }
     }
 
-    /** Refuses a manager that could not read the log: as a voter it would be missed at each vote. */
+    /** Rejects a manager that could not read the log, because as a voter it would be missing from every vote. */
     public static void requireUpToDate(ClusterState state, AdmitManagerRequest request, RejectedException.Kind kind)
             throws RejectedException {
         int known = FeatureLevel.of(request.getRole().getFeatureLevel());

@@ -1,4 +1,4 @@
-/** What managers ask of each other. */
+/** Calls between managers. */
 @NullMarked
 package dev.mure.manager.api.peer;
 

@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Streams to tasks. An agent is asked for one over its session, wherever that is held, and calls this manager, so that nothing else stands
- * between it and the client.
+ * Opens streams to tasks. The request goes to the agent over its session, whichever manager holds it. The agent then
+ * calls this manager directly, so that no other hop lies between the agent and the client.
  */
 public final class AgentStreams {
 
@@ -39,7 +39,9 @@ public final class AgentStreams {
 
     private record Expected(String nodeId, CompletableFuture<BlockingCall<AgentStreamMessage, TaskInput>> call) {}
 
-    /** @param selfId node id of this manager */
+    /**
+     * @param selfId this manager's node id
+     */
     public AgentStreams(String selfId, AppliedState state, AgentQueries agents, IdSource ids) {
         this.selfId = selfId;
         this.state = state;
@@ -50,8 +52,9 @@ public final class AgentStreams {
     /**
      * Opens a stream to a task.
      *
-     * @param wanted what to do with it; the rest is filled in here
-     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED if its agent can't be reached, FAILED_PRECONDITION if it refuses
+     * @param request the kind of stream; the remaining fields are filled in here
+     * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED if the task's agent is unreachable, FAILED_PRECONDITION
+     *     if the agent rejects the request
      */
     BlockingCall<AgentStreamMessage, TaskInput> open(Task task, OpenStream.Builder wanted)
             throws StatusException, InterruptedException {
@@ -75,7 +78,7 @@ public final class AgentStreams {
             throw Status.fromThrowable(e).asException();
         } finally {
             expected.remove(id);
-            // One that comes too late is ended.
+            // Makes {@code accept} fail a stream that arrives too late.
             call.call.cancel(false);
         }
     }
@@ -84,7 +87,7 @@ public final class AgentStreams {
         return state.current().node(selfId).map(Node::getManager).map(role -> role.getGrpcAddress()).orElse("");
     }
 
-    /** An agent calls. Which stream it brings it says first; only the node that was asked may. */
+    /** Accepts an agent's call. Its first message identifies the stream, which only the requested node may serve. */
     public StreamObserver<AgentStreamMessage> arrived(StreamObserver<TaskInput> out) {
         BlockingCall<AgentStreamMessage, TaskInput> call = BlockingCall.over(out);
         Caller caller = Caller.current();

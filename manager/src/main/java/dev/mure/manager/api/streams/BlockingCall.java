@@ -12,16 +12,17 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The server's end of a streaming call as blocking reads and writes, for one thread that reads and one that writes. Whoever is slow makes
- * the other end wait: at most one message is kept here, since the next is asked for when it was taken.
+ * The server side of a streaming call as blocking reads and writes, for one reader thread and one writer thread. A slow
+ * side applies backpressure to the other: at most one message is buffered, because the next is requested only when that
+ * one is read.
  *
- * @param <I> what comes in
- * @param <O> what goes out
+ * @param <I> the inbound message type
+ * @param <O> the outbound message type
  */
 public final class BlockingCall<I, O> implements StreamObserver<I> {
 
     private final ServerCallStreamObserver<O> out;
-    /** Empty: nothing more comes. */
+    /** An empty element marks the end of the input. */
     private final BlockingQueue<Optional<I>> received = new LinkedBlockingQueue<>();
     private final Semaphore wakes = new Semaphore(0);
     private volatile boolean ended;
@@ -30,7 +31,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         this.out = out;
     }
 
-    /** Takes over a call; in the method that gRPC called to open it. */
+    /** Wraps a bidirectional call. Must be called from the gRPC method that opens the call. */
     public static <I, O> BlockingCall<I, O> over(StreamObserver<O> observer) {
         BlockingCall<I, O> call = answering(observer);
         call.out.disableAutoRequest();
@@ -38,11 +39,11 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         return call;
     }
 
-    /** The same of a call whose only request came already. */
+    /** Wraps a server-streaming call, whose only request has already arrived. */
     public static <I, O> BlockingCall<I, O> answering(StreamObserver<O> observer) {
         ServerCallStreamObserver<O> out = (ServerCallStreamObserver<O>) observer;
         BlockingCall<I, O> call = new BlockingCall<>(out);
-        // Both only wake: gRPC's thread must not be the one that waits.
+        // Both handlers only signal, because gRPC's thread must not block.
         out.setOnReadyHandler(call.wakes::release);
         out.setOnCancelHandler(() -> {
             call.wakes.release();
@@ -51,12 +52,12 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         return call;
     }
 
-    /** The next message; empty when the other end has said all. */
+    /** Returns the next message; empty when the peer has half-closed. */
     public Optional<I> read() throws StatusException, InterruptedException {
         return taken(received.take());
     }
 
-    /** The same, for so long at most. */
+    /** Like {@link #read()}, with a timeout. */
     public Optional<I> read(Duration timeout) throws StatusException, InterruptedException {
         Optional<I> next = received.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
         if (next == null) {
@@ -73,12 +74,12 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         if (next.isPresent()) {
             out.request(1);
         } else {
-            received.add(next); // Nor does anything come later.
+            received.add(next); // Keep the end marker for later reads.
         }
         return next;
     }
 
-    /** Sends a message when the other end is ready for it. */
+    /** Sends a message, blocking until the peer is ready for it. */
     public void write(O message) throws StatusException, InterruptedException {
         while (!out.isReady()) {
             requireOpen();
@@ -100,17 +101,17 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
         return Status.CANCELLED.withDescription("the other end has gone").asException();
     }
 
-    /** Ends the call well, unless it has ended. */
+    /** Completes the call successfully, unless it has already ended. */
     public void complete() {
         end(out::onCompleted);
     }
 
-    /** Ends the call with an error, unless it has ended. */
+    /** Fails the call, unless it has already ended. */
     public void fail(Throwable why) {
         end(() -> out.onError(why));
     }
 
-    /** Who reads or writes on another thread waits no longer. */
+    /** Also unblocks the threads that are reading or writing. */
     private synchronized void end(Runnable last) {
         if (!ended) {
             ended = true;

@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Puts what several tasks wrote into the order of time. Each task has a thread that brings its lines and waits until they were taken; one
- * thread takes. As long as a task is behind, the others wait for its next line; with those that are up to date nobody waits for anybody.
+ * Merges the logs of several tasks in timestamp order. Each task has a producer thread that supplies its lines and
+ * blocks until they are consumed; a single thread consumes. While a task is still catching up, the merge waits for its
+ * next line; tasks that have caught up are not waited for.
  */
 final class LogMerger {
 
@@ -47,43 +48,45 @@ final class LogMerger {
     private boolean closed;
     private boolean stopped;
 
-    /** @param timeout with a task that has not sent anything yet */
+    /**
+     * @param timeout how long to wait for a task that has not sent anything yet
+     */
     LogMerger(Duration timeout, LongSupplier nanoTime) {
         this.timeout = timeout.toNanos();
         this.nanoTime = nanoTime;
     }
 
-    /** One more task, with what is said before its first line. */
+    /** Adds a task, with a notice to emit before its first line. */
     synchronized void add(String taskId, ReadLogsResponse notice) {
         sources.put(taskId, new Source(nanoTime.getAsLong() + timeout));
         notices.add(notice);
         notifyAll();
     }
 
-    /** No other task will come. */
+    /** Signals that no more tasks will be added. */
     synchronized void close() {
         closed = true;
         notifyAll();
     }
 
-    /** Nobody takes anything any more. */
+    /** Signals that the consumer has stopped. */
     synchronized void stop() {
         stopped = true;
         notifyAll();
     }
 
-    /** Tasks that have not ended. */
+    /** Returns the number of tasks whose log has not ended. */
     synchronized int size() {
         return sources.size();
     }
 
-    /** Says something between the lines. */
+    /** Queues a notice to emit between the log lines. */
     synchronized void say(ReadLogsResponse notice) {
         notices.add(notice);
         notifyAll();
     }
 
-    /** Brings lines; returns when there is room for more of this task. */
+    /** Supplies lines of a task, and blocks until they are consumed. */
     synchronized void put(String taskId, LogLines part) throws InterruptedException {
         Source source = source(taskId);
         source.lines.addAll(part.getLinesList());
@@ -97,13 +100,13 @@ final class LogMerger {
         }
     }
 
-    /** Nobody waits for a task any more; what it brings later is taken as it comes. */
+    /** Stops waiting for a task. Its later lines are emitted as they arrive. */
     synchronized void passOver(String taskId) {
         source(taskId).behind = false;
         notifyAll();
     }
 
-    /** A task has no more lines; all that it brought was taken. */
+    /** Removes a task whose log has ended and whose lines have all been consumed. */
     synchronized void end(String taskId) {
         sources.remove(taskId);
         notifyAll();
@@ -115,7 +118,7 @@ final class LogMerger {
                         () -> new IllegalArgumentException("taskId: " + taskId + " (expected: one that was added)"));
     }
 
-    /** The next thing for the client; empty when all tasks have ended, or when it was stopped. */
+    /** Returns the next response for the client; empty when all logs have ended or the merger was stopped. */
     synchronized Optional<ReadLogsResponse> take() throws InterruptedException {
         while (!stopped) {
             if (!notices.isEmpty()) {
@@ -138,7 +141,10 @@ final class LogMerger {
         return Optional.empty();
     }
 
-    /** How long to wait at most for a task that is behind and has no line; empty if there is none. */
+    /**
+     * Returns the maximum time to wait for a task that is catching up and has no buffered line; empty if there is no
+     * such task.
+     */
     private Optional<Long> awaited() {
         long now = nanoTime.getAsLong();
         return sources.values()
@@ -155,12 +161,15 @@ final class LogMerger {
                 .min((a, b) -> Timestamps.compare(head(a.getValue()), head(b.getValue())));
     }
 
-    /** What only says that a task is up to date comes first: it has no time of its own in the order. */
+    /**
+     * Returns the sort key. A source with only a caught-up marker sorts first, because the marker has no timestamp in
+     * the order.
+     */
     private static Timestamp head(Source source) {
         return source.lines.isEmpty() ? Timestamps.MIN_VALUE : source.lines.getFirst().getAt();
     }
 
-    /** All lines of that task which come before those of the others. */
+    /** Removes and returns the task's lines that precede the lines of all other tasks. */
     private ReadLogsResponse taken(String taskId, Source source) {
         Optional<Timestamp> limit = sources.values()
                 .stream()

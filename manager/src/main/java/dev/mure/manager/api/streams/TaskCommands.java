@@ -20,7 +20,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings admins into running tasks: to a command that runs there, or to a port. Who did it is in the log. */
+/** Connects admins to running tasks, to execute a command or to forward a port. Logs the caller of each use. */
 public final class TaskCommands {
 
     private static final Logger log = LoggerFactory.getLogger(TaskCommands.class);
@@ -29,11 +29,11 @@ public final class TaskCommands {
     private final AgentStreams agents;
     private final RunningTasks tasks;
 
-    /** Finds what a user means. */
+    /** Resolves the target that a user names. */
     @FunctionalInterface
     public interface RunningTasks {
 
-        /** The task of that id, or one of the service of that name. */
+        /** Returns the task with this id, or a task of the service with this name. */
         Task find(String target) throws RejectedException;
     }
 
@@ -49,7 +49,7 @@ public final class TaskCommands {
                 return Optional.empty();
             }
             return Optional.of(new Wish(first.getStart().getTarget(),
-                    // Arguments may hold a password.
+                    // Log only the executable, because the arguments may contain a password.
                     "runs " + first.getStart().getCommand().getCommand(0),
                     OpenStream.newBuilder().setCommand(first.getStart().getCommand())));
         });
@@ -64,9 +64,9 @@ public final class TaskCommands {
     }
 
     /**
-     * What the first request asks for.
+     * The parsed first request of a call.
      *
-     * @param words for the log
+     * @param description the action, for the log
      */
     private record Wish(String target, String words, OpenStream.Builder stream) {}
 
@@ -127,7 +127,7 @@ public final class TaskCommands {
                 agent.write(input.apply(next.get()));
             }
         } catch (StatusException e) {
-            // The client has gone, and what it began ends with it.
+            // The client has disconnected, so end the command or connection that it started.
             agent.fail(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

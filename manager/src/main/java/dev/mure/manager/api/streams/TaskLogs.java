@@ -36,17 +36,20 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
-/** Gives clients what tasks write. Each reader has streams of its own to the agents, and so is as slow or as quick as it likes. */
+/**
+ * Streams task logs to clients. Each reader has its own streams to the agents, so a slow reader does not affect the
+ * others.
+ */
 public final class TaskLogs {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /**
-     * The tasks whose output is wanted.
+     * The tasks whose logs are requested.
      *
-     * @param serviceIds of the services that they belong to
-     * @param taskId empty: all of them
+     * @param serviceIds resolves the ids of their services
+     * @param taskId a single task; if empty, all tasks of the services
      */
     public record Selection(Function<ClusterState, List<String>> serviceIds, Optional<String> taskId) {
 
@@ -56,7 +59,7 @@ public final class TaskLogs {
                     : serviceIds.apply(state).stream().flatMap(id -> state.tasksOfService(id).stream()).toList();
         }
 
-        /** Whether others may still begin to write. */
+        /** True if more tasks may still start to write logs. */
         private boolean mayGrow(ClusterState state) {
             return taskId.isPresent()
                     ? state.task(taskId.get())
@@ -71,16 +74,15 @@ public final class TaskLogs {
     private final AgentStreams agents;
     private final Semaphore places = new Semaphore(Limits.LOG_READERS);
 
-    /** Without readers. */
     public TaskLogs(AppliedState state, AgentStreams agents) {
         this.state = state;
         this.agents = agents;
     }
 
     /**
-     * Begins to send; returns at once.
+     * Starts streaming and returns immediately.
      *
-     * @param received up to where the client has read tasks already
+     * @param received by task id, the position up to which the client has already read
      */
     public void read(Selection selection, LogRange range, Map<String, LogPosition> received,
             StreamObserver<ReadLogsResponse> out) {
@@ -100,7 +102,7 @@ public final class TaskLogs {
         });
     }
 
-    /** One client's reading. */
+    /** The log stream of one client. */
     private final class Reader {
 
         private final Selection selection;
@@ -136,19 +138,22 @@ public final class TaskLogs {
             }
         }
 
-        /** A log may be silent for days. */
+        /**
+         * Stops the merge when the client disconnects. A log may be silent for days, so no failed write would reveal
+         * the disconnect.
+         */
         private void stopWith(BlockingCall<Void, ReadLogsResponse> client) {
             try {
                 Optional<Void> _ = client.read();
             } catch (StatusException e) {
-                // It has gone.
+                // The client has disconnected.
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
             merge.stop();
         }
 
-        /** Adds the tasks that there are and, if the client follows, those that come. */
+        /** Adds the existing tasks and, if the client follows the log, new tasks as they appear. */
         private void look(ExecutorService threads) {
             try (AppliedState.Changes changes = state.subscribe("logs",
                     delta -> delta.restored()
@@ -227,7 +232,7 @@ public final class TaskLogs {
             }
         }
 
-        /** Once for each node that can't be reached, and for each task whose log can't be read. */
+        /** Reports a problem once per unreachable node, and once per task whose log cannot be read. */
         private void say(Task task, String why, boolean aboutTask) {
             ClusterState now = state.current();
             String node = now.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
@@ -247,7 +252,7 @@ public final class TaskLogs {
         }
     }
 
-    /** What made a stream end before the log did. */
+    /** Thrown when a stream ends before the log does. */
     private static final class Broken extends Exception {
 
         private static final long serialVersionUID = 1L;
@@ -275,7 +280,7 @@ public final class TaskLogs {
         return Optional.of(LogPosition.newBuilder().setAt(last.getAt()).setNumber(last.getNumber()).build());
     }
 
-    /** Whether its program was started. */
+    /** True if the task's process was started. */
     private static boolean hasLog(Task task) {
         TaskState observed = task.getStatus().getState();
         return !task.getNodeId().isEmpty() && task.getStatus().hasContainer()

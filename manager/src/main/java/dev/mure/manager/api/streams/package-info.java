@@ -1,4 +1,6 @@
-/** What people do with running tasks: from a client, through this manager, to the agent that has the task. */
+/**
+ * Logs, exec and port forwarding for running tasks: streams from a client, through this manager, to the task's agent.
+ */
 @NullMarked
 package dev.mure.manager.api.streams;
 

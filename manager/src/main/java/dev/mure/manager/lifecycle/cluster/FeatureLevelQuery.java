@@ -14,12 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** Asks all voting managers but this one what they know, at once. What they said before does not count: somebody may have gone back. */
+/**
+ * Queries all other voting managers concurrently for their feature level. Earlier responses are not reused, because a
+ * manager may have been downgraded.
+ */
 public record FeatureLevelQuery(String self, Supplier<Set<Voter>> voters, StateFeed feed, GrpcTermProbe peers)
         implements
             ManagerLevel.Survey {
 
-    /** One that is down is known at once; one that has just started on a busy machine needs seconds. */
+    /** A manager that is down is detected immediately; one that has just started on a busy host needs seconds. */
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(8);
     private static final Executor EACH_ON_ITS_OWN = task -> Thread.ofVirtual().name("manager-survey").start(task);
 

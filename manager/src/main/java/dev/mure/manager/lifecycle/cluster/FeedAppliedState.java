@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
-/** The state that Raft feeds, as the doors know it. */
+/** Adapts Raft's state feed to the {@link AppliedState} interface that the API uses. */
 public record FeedAppliedState(StateFeed feed) implements AppliedState {
 
     @Override

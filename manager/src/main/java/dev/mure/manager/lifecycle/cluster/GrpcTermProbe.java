@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Asks other managers for their Raft term through their gRPC doors. */
+/** Queries other managers for their Raft term through their gRPC servers. */
 public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements TermProbe {
 
     @Override
@@ -21,9 +21,9 @@ public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements
     }
 
     /**
-     * What a manager says of itself now.
+     * Queries a manager for its current term, peer id and feature level.
      *
-     * @throws IOException if there was no answer in time
+     * @throws IOException if there is no response in time
      */
     GetTermResponse ask(String peerId, Duration timeout) throws IOException {
         String address = feed.current()
@@ -38,7 +38,7 @@ public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements
             GetTermResponse answer = PeerGrpc.newBlockingStub(channels.to(address))
                     .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
                     .getTerm(GetTermRequest.getDefaultInstance());
-            // Else a manager that came back as a new one would count as the one that it was, too.
+            // Otherwise a manager that rejoined under a new peer id would also count as its former self.
             if (!answer.getRaftPeerId().isEmpty() && !answer.getRaftPeerId().equals(peerId)) {
                 throw new IOException(address + " is " + answer.getRaftPeerId() + ", not " + peerId);
             }

@@ -12,23 +12,28 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** What the state says of other managers by their certificates, once there is one. Nothing in it depends on a clock. */
+/**
+ * Looks up other managers in the state by their certificates, once the state is available. Does not depend on a clock.
+ */
 public final class KnownPeers {
 
     private final AtomicReference<@Nullable StateFeed> feed = new AtomicReference<>();
 
-    /** Goes by that state from now on. */
+    /** Uses this state feed from now on. */
     public void follow(StateFeed state) {
         feed.set(state);
     }
 
-    /** Whether the node was removed, or made a worker. */
+    /** True if the certificate's node was removed or demoted. */
     public boolean removed(X509Certificate certificate) {
         return state().filter(state -> state.nodeRemoved(nodeId(certificate)) || state.keyRevoked(key(certificate)))
                 .isPresent();
     }
 
-    /** Whether the node is a manager, and this its key: not one that it had before, nor that of a node which the state does not name. */
+    /**
+     * True if the certificate's node is a manager and this is its current key. False for an earlier key, and for a node
+     * that is missing from the state.
+     */
     public boolean manages(X509Certificate certificate) {
         return !removed(certificate) && state().flatMap(state -> state.node(nodeId(certificate)))
                 .map(node -> node.getEnrolment())
@@ -45,7 +50,7 @@ public final class KnownPeers {
         return ByteString.copyFrom(Certificates.keyDigest(certificate));
     }
 
-    /** Empty of who is no node, which no state has. */
+    /** Returns an empty string, which matches no node, if this is not a node's certificate. */
     private static String nodeId(X509Certificate certificate) {
         try {
             return NodeIdentity.of(certificate).nodeId();

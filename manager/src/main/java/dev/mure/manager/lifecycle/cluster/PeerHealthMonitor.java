@@ -19,25 +19,27 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the other managers again and again whether they are there, each on its own, so that a manager without a leader can say at
- * once who is missing and since when. What Raft knows is not enough: a follower hears of nobody but the leader.
+ * Probes each of the other managers periodically and independently, so that a manager without a leader can report
+ * immediately which managers are unreachable and since when. Raft's own view is not enough, because a follower is in
+ * contact only with the leader.
  *
- * <p>The connections stay open by it, so that the way to whoever leads next needs no handshake. One thread asks; each answer comes on a
- * virtual thread of its own. A manager is silent from its first answer that is overdue.
+ * <p>The probes also keep the connections open, so that reaching the next leader needs no handshake. One thread
+ * schedules the probes; each runs on its own virtual thread. A manager is unreachable from its first overdue response.
  */
 public final class PeerHealthMonitor implements Quorum, AutoCloseable {
 
     private static final Duration PERIOD = Duration.ofMillis(500);
-    /** While no leader is known somebody may be waiting to hear why. */
+    /** Shorter, because a client may be waiting for the reason why there is no leader. */
     private static final Duration PERIOD_WITHOUT_LEADER = Duration.ofMillis(100);
     private static final Duration ANSWER_WITHIN = Duration.ofMillis(600);
-    /** Who joins votes a moment before it opens its doors. */
+    /** A joining manager becomes a voter shortly before its servers start listening. */
     private static final Duration OPENS_WITHIN = Duration.ofSeconds(5);
 
     /**
-     * What is known of a manager.
+     * The reachability of a manager.
      *
-     * @param since when it last answered or, of one that joins, will have to; else since when it is silent
+     * @param since the time of its last response, from which it counts as unreachable once a probe fails; for a joining
+     *     manager, the deadline for its first response
      */
     private record Contact(boolean answers, Instant since) {}
 
@@ -53,12 +55,12 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
     private volatile @Nullable Instant leaderless;
 
     /**
-     * A pulse; {@link #start} sets it going.
+     * Creates a monitor; {@link #start} starts it.
      *
-     * @param self Raft id of this manager
-     * @param leader Raft id of the leader, if one is known
-     * @param probe any answer will do
-     * @param led is told with every round whether a leader is known
+     * @param self this manager's Raft id
+     * @param leader the leader's Raft id, if one is known
+     * @param probe any response counts as reachable
+     * @param onLeaderKnown called in every round with true if a leader is known
      */
     public PeerHealthMonitor(String self, Supplier<Set<Voter>> voters, Supplier<Optional<String>> leader, StateFeed feed,
             TermProbe probe, Consumer<Boolean> led) {
@@ -81,7 +83,7 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
                 boolean known = leaderlessSince().isEmpty();
                 led.accept(known);
                 Set<String> peers = voters.get().stream().map(Voter::peerId).collect(Collectors.toSet());
-                contacts.keySet().retainAll(peers); // every join makes a new id
+                contacts.keySet().retainAll(peers); // Every join creates a new id.
                 Contact expected = new Contact(true, Instant.now().plus(timeout));
                 peers.forEach(peer -> contacts.putIfAbsent(peer, expected));
                 timeout = OPENS_WITHIN;
@@ -156,7 +158,7 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
                 node -> silentPeer(node.getManager().getRaftPeerId()));
     }
 
-    /** Nobody is called silent before the first answer is overdue. */
+    /** A manager is not reported as unreachable before its first response is overdue. */
     private Optional<Instant> silentPeer(String peerId) {
         return Optional.ofNullable(contacts.get(peerId))
                 .filter(contact -> !contact.answers)

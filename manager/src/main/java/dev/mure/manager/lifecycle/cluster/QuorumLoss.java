@@ -8,14 +8,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** When too few managers answer for one of them to lead, and how that is said. */
+/** Detects that too few managers are reachable to elect a leader, and formats the error message. */
 final class QuorumLoss {
 
     /**
-     * A manager that does not answer.
+     * An unreachable manager.
      *
      * @param address HOST:PORT
-     * @param since wall time of its last answer, or since when it has been asked
+     * @param since the wall-clock time of its last response, or of the first probe
      */
     record Silent(String name, String address, Instant since) {}
 
@@ -29,11 +29,11 @@ final class QuorumLoss {
     private QuorumLoss() {}
 
     /**
-     * Says which managers are missing, if those that are not are no majority.
+     * Returns a message that names the unreachable managers, if the remaining ones are not a quorum.
      *
-     * @param voters how many managers vote
-     * @param silent those of them that do not answer
-     * @param zone in whose time it is said; a day is told only if it is another one than that of {@code now}
+     * @param voters the number of voting managers
+     * @param unreachable the voters that do not respond
+     * @param zone the time zone of the message; the date is shown only if it differs from that of {@code now}
      */
     static Optional<String> of(int voters, Collection<Silent> silent, Instant now, ZoneId zone) {
         if (voters - silent.size() > voters / 2) {
@@ -44,7 +44,7 @@ final class QuorumLoss {
                 + " unreachable: " + names + "; " + WHAT_TO_DO);
     }
 
-    /** So many must be online. */
+    /** Returns the number of managers that must be online. */
     static int needed(int voters) {
         return voters / 2 + 1;
     }

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
-/** Admits managers: first to Raft's voters, then to the list of nodes. Doing it again changes nothing. */
+/** Admits managers: first as Raft voters, then to the node list. Idempotent. */
 public final class RaftMembership implements Membership {
 
     private final RaftMember member;
@@ -97,7 +97,7 @@ public final class RaftMembership implements Membership {
         }
     }
 
-    /** Lists the node with its role as a manager, as far as it is not listed so already. */
+    /** Returns a decision that registers the node as a manager, unless it is already registered that way. */
     static Decision<Boolean> list(AdmitManagerRequest request) {
         return (pending, now) -> {
             PeerService.requireUpToDate(pending, request, RejectedException.Kind.INVALID);
@@ -127,7 +127,7 @@ public final class RaftMembership implements Membership {
         };
     }
 
-    /** Whether the state names the manager as the request does. */
+    /** True if the state has the manager with the name and role in the request. */
     public static boolean listed(ClusterState state, AdmitManagerRequest request) {
         return state.node(request.getNodeId())
                 .filter(node -> node.getName().equals(request.getNodeName())

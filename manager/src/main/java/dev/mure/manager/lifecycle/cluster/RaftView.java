@@ -12,10 +12,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
-/** What the doors want to know of Raft: who leads, and how far a read must be applied. */
+/** Exposes Raft to the API: the current leader, and the index that a linearizable read must wait for. */
 public final class RaftView implements KnownLeader, ReadIndex {
 
-    /** A follower answers several times in this time while it is alive. */
+    /** A live follower responds several times within this window. */
     private static final Duration HEARD_LATELY = Duration.ofSeconds(1);
 
     private final RaftMember member;
@@ -50,7 +50,7 @@ public final class RaftView implements KnownLeader, ReadIndex {
         }
     }
 
-    /** A peer id begins with its node's id. */
+    /** A peer id starts with its node's id. */
     private static String nodeOf(String peerId) {
         return peerId.length() > RandomId.LENGTH ? peerId.substring(0, RandomId.LENGTH) : peerId;
     }

@@ -5,8 +5,9 @@ import dev.mure.manager.api.forwarding.Quorum;
 import java.util.Optional;
 
 /**
- * Who leads, for those who have something to tell the leader. A manager may hear a leader that it can't reach: what its agents see
- * would get no further, and the leader, which does not hear it either, takes them for lost.
+ * Reports the leader only while this manager can reach it; for components that send to the leader. A manager may
+ * receive from a leader that it cannot reach. Its agents' reports would then get no further, and the leader, which
+ * receives nothing from this manager, would consider those agents lost.
  */
 public record ReachableLeader(KnownLeader known, Quorum quorum) implements KnownLeader {
 

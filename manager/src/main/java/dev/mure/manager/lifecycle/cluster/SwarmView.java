@@ -24,7 +24,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The managers as this one sees them: who is listed, who votes, who answers, and, while it leads, who lags behind. */
+/**
+ * The managers as this manager sees them: their registration, vote and reachability and, on the leader, their
+ * replication lag.
+ */
 public final class SwarmView implements DescribeSwarm.View {
 
     private final String selfId;
@@ -33,7 +36,9 @@ public final class SwarmView implements DescribeSwarm.View {
     private final KnownLeader leadership;
     private final Quorum quorum;
 
-    /** @param httpAddress where this manager serves clients on other machines; empty if it does not */
+    /**
+     * @param httpAddress the address at which this manager serves remote clients; empty if there is none
+     */
     public SwarmView(String selfId, String httpAddress, RaftMember member, KnownLeader leadership, Quorum quorum) {
         this.selfId = selfId;
         this.httpAddress = httpAddress;

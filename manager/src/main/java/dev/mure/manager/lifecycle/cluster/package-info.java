@@ -1,4 +1,4 @@
-/** The cluster as this manager sees it: who leads, who answers, who was removed. */
+/** This manager's view of the cluster: the leader, the reachability of the other managers, and removed members. */
 @NullMarked
 package dev.mure.manager.lifecycle.cluster;
 

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The cluster as a manager sees it that is not in it yet: the addresses of some of its managers. */
+/** The client with which a joining manager calls the cluster, given the addresses of some of its managers. */
 public final class JoinableCluster {
 
     private static final Logger log = LoggerFactory.getLogger(JoinableCluster.class);
@@ -45,17 +45,18 @@ public final class JoinableCluster {
         this.addresses = List.copyOf(addresses);
     }
 
-    /** Asks until one of the managers answers or the time is over. */
+    /** Requests the cluster's description, retrying until a manager responds or the timeout elapses. */
     public DescribeClusterResponse describe(Duration timeout) throws StartupException, InterruptedException {
         return untilAnswered("asking for the cluster", timeout, new CompletableFuture<>(),
                 stub -> stub.describeCluster(DescribeClusterRequest.getDefaultInstance()));
     }
 
     /**
-     * Gets the data keys and has this manager admitted, by the leader, whichever of the managers it asks.
+     * Fetches the data keys and has the leader admit this manager, through any of the managers.
      *
-     * @param keys of this manager; those of the cluster are added
-     * @param died of its Raft member, which may hear first that it was removed
+     * @param keys this manager's keys, to which the cluster's keys are added
+     * @param fatalError completes when this manager's Raft member dies; the member may be the first to learn that it
+     *     was removed
      */
     public void admit(AdmitManagerRequest request, DataKeys keys, Duration timeout,
             CompletableFuture<FatalReason> died)
@@ -70,7 +71,7 @@ public final class JoinableCluster {
         });
     }
 
-    /** A leader that knows no keys is of a build from before there were any: its log is not encrypted. */
+    /** Returns empty if the leader's version predates data keys; its log is not encrypted. */
     private static Optional<GetDataKeysResponse> given(PeerGrpc.PeerBlockingStub stub, GetDataKeysRequest wanted) {
         try {
             return Optional.of(stub.getDataKeys(wanted));
@@ -88,7 +89,7 @@ public final class JoinableCluster {
         keys.add(KeyRing.keys(given.getRing()), new KeyLock(lock, given.getIndex()));
     }
 
-    /** Calls that belong together. */
+    /** A sequence of calls that is retried as a whole. */
     private interface Call<R> {
         R on(PeerGrpc.PeerBlockingStub stub) throws IOException;
     }
@@ -130,7 +131,7 @@ public final class JoinableCluster {
         }
     }
 
-    /** Whether asking again would get the same answer. */
+    /** True if a retry would fail in the same way. */
     private static boolean isFinal(Status status) {
         return switch (status.getCode()) {
             case INVALID_ARGUMENT, PERMISSION_DENIED, UNAUTHENTICATED, UNIMPLEMENTED -> true;

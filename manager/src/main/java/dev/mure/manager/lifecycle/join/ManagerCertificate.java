@@ -8,25 +8,28 @@ import dev.mure.trust.NodeRole;
 import java.io.IOException;
 import java.util.Optional;
 
-/** The certificate of a manager in its data directory. */
+/** Reads a manager's certificate from its data directory. */
 public final class ManagerCertificate {
 
     private ManagerCertificate() {}
 
-    /** What is there; empty if the node has none, or a worker's. */
+    /** Returns the manager credentials; empty if the node has none, or has a worker's. */
     public static Optional<Credentials> find(DataDirectory directory) throws IOException {
         return new CredentialFile(directory).read()
                 .filter(credentials -> credentials.identity().role() == NodeRole.MANAGER);
     }
 
-    /** Whether the node was made a worker while its manager was down. */
+    /**
+     * True if the directory has a worker's certificate, which means that the node was demoted while its manager was
+     * down.
+     */
     public static boolean isOfWorker(DataDirectory directory) throws IOException {
         return new CredentialFile(directory).read()
                 .filter(credentials -> credentials.identity().role() == NodeRole.WORKER)
                 .isPresent();
     }
 
-    /** That of a manager that belongs to a cluster already. */
+    /** Returns the credentials of a manager that already belongs to a cluster, or fails if they are missing. */
     public static Credentials ofMember(DataDirectory directory) throws IOException, StartupException {
         return find(directory).orElseThrow(() -> new StartupException(directory.path() + " belongs to a cluster, but "
                 + new CredentialFile(directory).path() + " holds no manager's certificate: bring it back, or empty "

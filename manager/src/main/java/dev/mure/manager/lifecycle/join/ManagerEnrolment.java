@@ -25,16 +25,21 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How a manager gets what it takes part with: from its directory, by making a cluster, or for a join token. */
+/**
+ * Obtains a manager's credentials and data keys: from its data directory, by creating a cluster, or with a join token.
+ */
 public final class ManagerEnrolment {
 
-    /** What a manager takes part with. */
+    /** The credentials and data keys that a manager needs to run. */
     public record Enrolled(Credentials credentials, DataKeys keys) {}
 
     private static final Logger log = LoggerFactory.getLogger(ManagerEnrolment.class);
 
     private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
-    /** For a manager that may go on without: all others may have been off for as long. */
+    /**
+     * Short, because this manager may be able to continue without a new certificate, and all other managers may have
+     * been down just as long.
+     */
     private static final Duration FIND_ANOTHER = Duration.ofSeconds(2);
 
     private final ManagerOptions options;
@@ -42,7 +47,7 @@ public final class ManagerEnrolment {
     private final String nodeId;
     private final SecureRandom random;
 
-    /** That of the node whose directory it is. */
+    /** Creates the enrolment of the node that owns the directory. */
     public ManagerEnrolment(ManagerOptions options, DataDirectory directory, String nodeId, SecureRandom random) {
         this.options = options;
         this.directory = directory;
@@ -51,10 +56,10 @@ public final class ManagerEnrolment {
     }
 
     /**
-     * Returns when it has both.
+     * Blocks until both the credentials and the data keys are available.
      *
-     * @param known who this manager is, if it belongs to a cluster already
-     * @param promoted credentials of a node that was just made a manager
+     * @param existing this manager's Raft identity, if it already belongs to a cluster
+     * @param promoted the credentials of a node that was just promoted
      */
     public Enrolled enrol(Optional<RaftIdentity> known, Optional<Credentials> promoted)
             throws StartupException, IOException, InterruptedException {
@@ -64,7 +69,7 @@ public final class ManagerEnrolment {
         return known.isPresent() ? goOn(known.get()) : enter();
     }
 
-    /** A manager that belongs to a cluster already. */
+    /** Loads the credentials and keys of a manager that already belongs to a cluster. */
     private Enrolled goOn(RaftIdentity identity) throws StartupException, IOException, InterruptedException {
         DataKeys keys = new StoredKeys(directory, random)
                 .await(identity.clusterId(), options.unlockKey(),
@@ -73,8 +78,9 @@ public final class ManagerEnrolment {
     }
 
     /**
-     * The certificate that is there, or another one for the token if nobody accepts that any more. One whose time is over may do: the other
-     * managers may have none that is better, and know this one by its key.
+     * Returns the stored credentials, or obtains new ones with the join token if they are no longer accepted. An
+     * expired certificate may still work: the other managers' certificates may have expired too, and they recognize
+     * this manager by its key.
      */
     private Credentials certificate() throws StartupException, IOException, InterruptedException {
         Credentials present = sameNode(ManagerCertificate.ofMember(directory));
@@ -92,7 +98,7 @@ public final class ManagerEnrolment {
         return present;
     }
 
-    /** A node that lost its id was given a new one, and would be somebody else for the others. */
+    /** A node that lost its id file was given a new id, and the other managers would see it as a different node. */
     private Credentials sameNode(Credentials credentials) throws StartupException {
         String certified = credentials.identity().nodeId();
         if (!certified.equals(nodeId)) {
@@ -103,7 +109,7 @@ public final class ManagerEnrolment {
         return credentials;
     }
 
-    /** Makes a cluster or is let into one. */
+    /** Creates a cluster or joins one. */
     private Enrolled enter() throws StartupException, IOException, InterruptedException {
         if (options.init()) {
             return new NewCluster(directory, options.name(), options.autolock(), random)
@@ -112,7 +118,7 @@ public final class ManagerEnrolment {
         return withKeys(letIn());
     }
 
-    /** The data keys that an earlier attempt left; the leader gives those that are missing. */
+    /** Opens the data keys left by an earlier attempt; the leader supplies the missing ones. */
     private Enrolled withKeys(Credentials credentials) throws StartupException, IOException {
         return new Enrolled(credentials, new StoredKeys(directory, random)
                 .open(credentials.identity().clusterId(), options.unlockKey()));

@@ -11,10 +11,13 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Tells a manager what its own state wants of its certificate, on a thread of its own: nobody else may tell it. */
+/**
+ * Watches this manager's own state, on a dedicated thread, for the credentials that the manager should have. The
+ * manager cannot rely on any other source for them.
+ */
 public final class MembershipWatcher implements AutoCloseable {
 
-    /** Much of a node may change often, what is wanted of its certificate changes rarely. */
+    /** Rate-limits the checks, because a node may change often while its desired credentials rarely do. */
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private final String nodeId;
@@ -24,9 +27,9 @@ public final class MembershipWatcher implements AutoCloseable {
     private Optional<DesiredCredentials> told = Optional.empty();
 
     /**
-     * That of a manager.
+     * Creates the watcher of one manager.
      *
-     * @param follower told at first and whenever it changes; must not block
+     * @param listener called with the initial value and on every change; must not block
      */
     public MembershipWatcher(String nodeId, AppliedState state, Consumer<DesiredCredentials> follower) {
         this.nodeId = nodeId;
@@ -59,7 +62,7 @@ public final class MembershipWatcher implements AutoCloseable {
         return delta.cluster() || delta.nodes().contains(nodeId) || delta.restored();
     }
 
-    /** A manager that is to be a worker ends first, and gets its certificate then. */
+    /** Ignores a demotion: a demoted manager stops first, and gets its worker certificate afterwards. */
     private void tell(ClusterState current) {
         Optional<DesiredCredentials> standing = DesiredMembership.of(current, nodeId)
                 .flatMap(DesiredCredentialsCall::parse)

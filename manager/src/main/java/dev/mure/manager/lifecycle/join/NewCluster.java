@@ -38,12 +38,13 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * A cluster that is being made: its authority and the certificate of its first manager lie in that manager's directory before anything
- * else does; the first objects of the state follow as soon as it leads, and then the authority's file goes.
+ * Bootstraps a new cluster. The CA and the first manager's certificate are written to that manager's data directory
+ * before anything else. The initial state objects are committed as soon as the manager leads, and then the CA file is
+ * deleted.
  */
 public final class NewCluster {
 
-    /** As Docker keeps them. */
+    /** Docker's default. */
     private static final int TASK_HISTORY_LIMIT = 5;
 
     private static final int HEARTBEAT_SECONDS = 1;
@@ -57,9 +58,9 @@ public final class NewCluster {
     private final RandomGenerator random;
 
     /**
-     * The cluster that is made in a directory.
+     * Prepares to create a cluster in the given directory.
      *
-     * @param autolock whether its managers shall need to be unlocked after a start
+     * @param autolock true if managers must be unlocked after every start
      */
     public NewCluster(DataDirectory directory, String nodeName, boolean autolock, RandomGenerator random) {
         this.directory = directory;
@@ -70,10 +71,10 @@ public final class NewCluster {
     }
 
     /**
-     * Makes the first data key, the authority, and the first manager's certificate. What an earlier attempt left is replaced: nobody
-     * was promised anything.
+     * Creates the first data key, the CA and the first manager's certificate. Leftovers of an earlier attempt are
+     * replaced, because nothing depends on them yet.
      *
-     * @throws StartupException if the node belongs to a cluster already
+     * @throws StartupException if the node already belongs to a cluster
      */
     public ManagerEnrolment.Enrolled found(String clusterId, String nodeId, Instant now)
             throws IOException, StartupException {
@@ -92,9 +93,9 @@ public final class NewCluster {
     }
 
     /**
-     * Writes the state's first objects unless they are there, on a manager that leads.
+     * Commits the initial state objects unless they exist. Must be called on the leader.
      *
-     * @param keys those of this manager
+     * @param keys this manager's data keys
      */
     public void complete(DataKeys keys, Decisions decisions, Duration timeout)
             throws IOException, RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {

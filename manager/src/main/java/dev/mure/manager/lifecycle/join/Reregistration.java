@@ -10,21 +10,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * For a manager that found itself listed as it is, and so started without asking a leader. It looked at a state that may lack what its last start
- * told the cluster: another version, or another port.
+ * Corrects the registration of a manager that started without contacting the leader because its local state already had
+ * it registered correctly. That state may lack what the manager's previous start registered: another version, or
+ * another port.
  */
 public final class Reregistration {
 
     private static final Logger log = LoggerFactory.getLogger(Reregistration.class);
 
-    /** Has the leader list the manager. */
+    /** Has the leader register the manager. */
     public interface Announcement {
         void make() throws StartupException, InterruptedException;
     }
 
     private Reregistration() {}
 
-    /** Makes the announcement if the member's state comes to list it otherwise. Returns at once. */
+    /** Registers the manager again if its state later shows a different registration. Returns immediately. */
     public static void whenNeeded(RaftMember member, AdmitManagerRequest self, Announcement announcement) {
         Subscription changes = member.feed().subscribe("own listing",
                 delta -> delta.restored() || delta.nodes().contains(self.getNodeId()));
@@ -46,7 +47,7 @@ public final class Reregistration {
         });
     }
 
-    /** A member that is not listed at all was demoted or removed, and must not ask to come back. */
+    /** A member that is not registered at all was demoted or removed, and must not request readmission. */
     private static boolean listsOtherwise(ClusterState state, AdmitManagerRequest self) {
         return state.node(self.getNodeId()).map(Node::getManager)
                 .filter(role -> role.getRaftPeerId().equals(self.getRole().getRaftPeerId()))

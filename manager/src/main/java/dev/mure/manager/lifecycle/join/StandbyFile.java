@@ -8,14 +8,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a worker's manager keeps in the data directory until it is one of the managers: its options may be years old by then. */
+/**
+ * The file in which a standby manager keeps its state until it is promoted, because its command-line options may be
+ * years old by then.
+ */
 public final class StandbyFile {
 
     /**
-     * What the file says.
+     * The contents of the file.
      *
-     * @param managers that may know when the node is promoted, HOST:PORT
-     * @param demoted it was a manager: a restart must not make it one again, whatever it is started with
+     * @param managers the managers to query about the node's promotion, HOST:PORT
+     * @param demoted true if the node was a manager; a restart must not make it one again, regardless of its options
      */
     public record Note(List<String> managers, boolean demoted) {
 
@@ -25,7 +28,7 @@ public final class StandbyFile {
     }
 
     private static final String MANAGERS = "managers=";
-    /** Earlier builds wrote the file for demoted nodes only, so the others are marked. */
+    /** Earlier versions wrote the file only for demoted nodes, so the marker is on the other nodes. */
     private static final String NOT_DEMOTED = "demoted=false";
 
     private final Path file;
@@ -38,7 +41,7 @@ public final class StandbyFile {
         file = dataDir.resolve("standby");
     }
 
-    /** Without a file no manager is known, and the node was not demoted. */
+    /** Reads the file. If it is absent, no manager is known and the node was not demoted. */
     public Note read() throws IOException {
         if (!Files.exists(file)) {
             return new Note(List.of(), false);

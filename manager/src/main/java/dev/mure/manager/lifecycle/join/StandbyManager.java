@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager process on the directory of a worker: it waits until the node is made a manager. It asks the cluster, and sees to the node's
- * certificate meanwhile, with the agent on the same directory if there is one.
+ * A manager process on a worker's data directory, which waits until the node is promoted. It polls the cluster and
+ * meanwhile renews the node's certificate, together with the agent on the same directory if there is one.
  */
 public final class StandbyManager {
 
@@ -60,20 +60,23 @@ public final class StandbyManager {
         this.managers = merged(file.read().managers(), options.join());
     }
 
-    /** Whether the process has to wait: the node was made a worker, or it is one and the process was started to wait. */
+    /**
+     * True if the process has to stand by: the node was demoted, or it is a worker and the process was started with
+     * {@code --standby}.
+     */
     public boolean isCalledFor() throws IOException {
         return file.read().demoted() || (options.standby() && ManagerCertificate.find(directory).isEmpty());
     }
 
-    /** The managers that are known by now, HOST:PORT. */
+    /** Returns the currently known managers, as HOST:PORT. */
     public List<String> managers() {
         return managers;
     }
 
     /**
-     * Waits for the promotion.
+     * Waits until the node is promoted.
      *
-     * @return a manager's credentials
+     * @return the manager credentials
      * @throws StartupException if the node was removed or has left
      */
     public Credentials awaitPromotion() throws StartupException, IOException, InterruptedException {
@@ -127,9 +130,9 @@ public final class StandbyManager {
     }
 
     /**
-     * What the cluster wants of the node, by the first of these managers that knows.
+     * Returns the node's desired membership from the first of these managers that can provide it.
      *
-     * @throws StartupException if it wants nothing of it
+     * @throws StartupException if the cluster denies access to the node or does not have it
      */
     public static Optional<GetStandingResponse> ask(ManagerChannels channels, List<String> managers)
             throws StartupException {
@@ -158,7 +161,10 @@ public final class StandbyManager {
         }
     }
 
-    /** Those of the node: what is there, else what it gets for a token, a manager's too, else what an agent on the directory gets. */
+    /**
+     * Returns the node's stored credentials. If there are none, obtains them with the join token (a worker's or a
+     * manager's); without a token, waits for an agent on the same directory to obtain them.
+     */
     private Credentials credentials() throws StartupException, IOException, InterruptedException {
         CredentialFile credentials = new CredentialFile(directory);
         if (credentials.read().isEmpty() && options.token().isPresent()) {

@@ -1,4 +1,4 @@
-/** How a manager gets into a cluster: what it asks the others, and how long it waits for that. */
+/** Creating or joining a cluster as a manager: enrolment, admission and standby, with their calls and timeouts. */
 @NullMarked
 package dev.mure.manager.lifecycle.join;
 

@@ -15,21 +15,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the state says of a cluster that was made anew out of one manager: history may have been cut, which agents learn by the epoch, and
- * the other managers are none any more. Services, tasks and sessions stay as they are, so no container stops.
+ * Updates the state of a cluster that was force-recovered from a single manager. The epoch is raised, by which agents
+ * detect that history may have been truncated, and the other managers are removed. Services, tasks and sessions are
+ * unchanged, so no container stops.
  */
 public final class PostRecovery {
 
-    /** Somebody has to restart each agent. */
+    /** Long, because an operator has to restart each agent. */
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private PostRecovery() {}
 
     /**
-     * Notes it.
+     * Returns the decision that records the recovery.
      *
-     * @param self Raft id of the manager that was left
-     * @param moved whether its agents have to be told first where it is now: they are waited for
+     * @param self the Raft id of the surviving manager
+     * @param moved true if the manager's address has changed; its agents must then be given the new address, and are
+     *     waited for
      */
     public static Decision<Boolean> note(String self, boolean moved) {
         return (pending, now) -> {
@@ -44,7 +46,10 @@ public final class PostRecovery {
         };
     }
 
-    /** Who is where it was not before is a new manager to its agents, and those of former managers are waited for. */
+    /**
+     * Detaches the sessions from their managers. A manager with a new address is a new manager to its agents, and the
+     * agents of former managers are waited for.
+     */
     private static List<Mutation> heldByNobody(ClusterState state) {
         return state.nodes().stream()
                 .filter(node -> node.hasSession() && node.getState() == NodeState.NODE_STATE_READY)
@@ -58,15 +63,15 @@ public final class PostRecovery {
     }
 
     /**
-     * What is left when managers are no more.
+     * The result of removing managers.
      *
-     * @param mutations of the nodes
-     * @param cluster in which their keys have no power
+     * @param mutations the changes to their nodes
+     * @param cluster the cluster with their keys revoked
      */
     record Remaining(List<Mutation> mutations, Optional<Cluster> cluster) {}
 
     /**
-     * Takes all managers off the list but the one with that Raft id.
+     * Removes all managers except the one with the given Raft id.
      *
      * @param now state time
      */

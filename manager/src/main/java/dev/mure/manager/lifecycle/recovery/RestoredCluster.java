@@ -18,20 +18,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the state of a backup becomes when a cluster is made of it: its former managers are none any more, the manager that has it is
- * enrolled, and the epoch says that history was cut. Services, tasks and sessions stay as they are, so no container stops.
+ * Turns the state of a backup into the state of a restored cluster: the former managers are removed, the restoring
+ * manager is enrolled, and the epoch is raised to mark the truncated history. Services, tasks and sessions are
+ * unchanged, so no container stops.
  */
 final class RestoredCluster {
 
     private RestoredCluster() {}
 
     /**
-     * The state that the new cluster begins with.
+     * Returns the initial state of the restored cluster.
      *
-     * @param saved with a cluster in it
-     * @param founder the first manager
-     * @param now wall time
-     * @param timeout how long, from its first start on, agents that were attached before are waited for
+     * @param saved the backup's state, which must contain a cluster
+     * @param founder the first manager's credentials
+     * @param now wall-clock time
+     * @param timeout how long after its first start the cluster waits for previously connected agents
      */
     static ClusterState of(ClusterState saved, Credentials founder, String nodeName, Instant now, Duration timeout) {
         PostRecovery.Remaining left = PostRecovery.withoutManagersBut(saved, "", saved.clockMillis());
@@ -58,7 +59,10 @@ final class RestoredCluster {
                 .build()).state();
     }
 
-    /** The former data keys are in no backup. The unlock key stays: whoever restores a cluster with autolock has it. */
+    /**
+     * Backups contain no data keys. The unlock key is retained, because an operator who restores an autolocked cluster
+     * has it.
+     */
     private static ClusterEncryption withNewDataKey(ClusterEncryption before, long clockMillis) {
         int next = before.getDataKeyId() + 1;
         return before.toBuilder()
@@ -69,8 +73,9 @@ final class RestoredCluster {
     }
 
     /**
-     * Agents take orders of the highest epoch that they have seen only. What was raised between the backup and the end of the old
-     * cluster nobody knows, and the same backup may be restored twice: the seconds since 1970 are above all of it.
+     * Agents accept assignments only from the highest epoch that they have seen. The old cluster's epoch may have been
+     * raised after the backup, and the same backup may be restored twice; Unix time in seconds exceeds all of those
+     * epochs.
      */
     private static long epochAfter(long saved, Instant now) {
         return Math.max(saved + 1, now.getEpochSecond());

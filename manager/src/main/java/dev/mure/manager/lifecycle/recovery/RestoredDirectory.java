@@ -31,7 +31,10 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** The data directory of the first manager of a cluster that is restored: all of it is written, or nothing is left. */
+/**
+ * Writes the data directory of the first manager of a restored cluster. All or nothing: a failure leaves no files
+ * behind.
+ */
 public final class RestoredDirectory {
 
     private final Path path;
@@ -39,9 +42,9 @@ public final class RestoredDirectory {
     private final int raftPort;
 
     /**
-     * Where the manager will be.
+     * Describes the new manager's directory and address.
      *
-     * @param advertise host under which other managers will reach it
+     * @param advertise the host at which other managers will reach it
      */
     public RestoredDirectory(Path path, String advertise, int raftPort) {
         this.path = path;
@@ -50,9 +53,9 @@ public final class RestoredDirectory {
     }
 
     /**
-     * Refuses a directory that holds something.
+     * Checks that the directory is empty or absent.
      *
-     * @throws StartupException if it does
+     * @throws StartupException if it is not
      */
     public void requireEmpty() throws StartupException, IOException {
         if (Files.exists(path) && !Files.isDirectory(path)) {
@@ -64,10 +67,10 @@ public final class RestoredDirectory {
     }
 
     /**
-     * Makes a manager out of a state.
+     * Writes a manager's data directory from a backup's state.
      *
-     * @return its node id
-     * @throws StartupException if the state holds no authority to sign with, or another process takes the directory
+     * @return the manager's node id
+     * @throws StartupException if the state has no CA to sign with, or another process has locked the directory
      */
     public String write(ClusterState saved, String nodeName, RandomGenerator random, Instant now, Duration timeout)
             throws StartupException, RaftStartException, IOException {

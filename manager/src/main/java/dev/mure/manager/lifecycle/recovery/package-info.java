@@ -1,4 +1,4 @@
-/** A cluster that is made anew out of a backup or one manager. */
+/** Disaster recovery: recreates a cluster from a backup or from a single manager. */
 @NullMarked
 package dev.mure.manager.lifecycle.recovery;
 

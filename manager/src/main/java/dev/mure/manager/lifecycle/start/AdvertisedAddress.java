@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** The address at which others reach a manager that was not told one. */
+/** Determines the advertised address of a manager that was started without one. */
 public final class AdvertisedAddress {
 
     public static final String LOOPBACK = "127.0.0.1";
@@ -22,9 +22,10 @@ public final class AdvertisedAddress {
     private AdvertisedAddress() {}
 
     /**
-     * Of the first manager of a cluster, who knows nobody: the machine's one address. Loopback if it has no network.
+     * Picks the address of a cluster's first manager, which has no peers: the host's only address, or loopback if the
+     * host has no network.
      *
-     * @throws UsageException with a line that lists them if there are several
+     * @throws UsageException listing the addresses if there are several
      */
     public static String among(List<NetworkLink> links) throws UsageException {
         for (NetworkLink.Kind kind : List.of(NetworkLink.Kind.HARDWARE, NetworkLink.Kind.VIRTUAL)) {
@@ -48,9 +49,9 @@ public final class AdvertisedAddress {
     }
 
     /**
-     * What a user gave as a host.
+     * Parses a host given on the command line.
      *
-     * @throws UsageException if it is none
+     * @throws UsageException if the value is not a host
      */
     public static Optional<String> given(String option, Optional<String> value) throws UsageException {
         if (value.isPresent() && NodeAddress.host(value.get()).isEmpty()) {
@@ -69,12 +70,15 @@ public final class AdvertisedAddress {
         }
     }
 
-    /** Where a manager listens that was told nothing else: nobody else gets in where nobody else is to reach it. */
+    /**
+     * Returns the default listen address: loopback if the manager advertises loopback, so that it is not exposed
+     * needlessly; otherwise all addresses.
+     */
     public static String bindHost(String advertise) {
         return isLoopback(advertise) ? advertise : EVERYWHERE;
     }
 
-    /** Refuses a host that nobody could reach; the manager itself talks to this one as well. */
+    /** Rejects a wildcard or unresolvable host. The manager itself also connects to this host. */
     public static void requireFound(String host) throws UsageException {
         try {
             if (InetAddress.getByName(host).isAnyLocalAddress()) {
@@ -88,7 +92,9 @@ public final class AdvertisedAddress {
         }
     }
 
-    /** Of a manager that joins others: the address from which it talks to them. Nothing is sent. */
+    /**
+     * Picks the address of a joining manager: the local address of its route to the other managers. Sends no packets.
+     */
     public static Optional<String> towards(List<String> managers) {
         for (String manager : managers) {
             Optional<NodeAddress> address = NodeAddress.parse(manager);
@@ -97,14 +103,17 @@ public final class AdvertisedAddress {
                     socket.connect(address.get().lookUp().getFirst());
                     return Optional.of(text(socket.getLocalAddress()));
                 } catch (IOException e) {
-                    // Another one may be known here, and have a way to it.
+                    // The next manager may be resolvable and have a route.
                 }
             }
         }
         return Optional.empty();
     }
 
-    /** Without the interface, which has another name elsewhere, and of IPv6 without the zeros that nobody writes. */
+    /**
+     * Formats an address without its scope, whose interface name differs on other hosts, and with IPv6 zeros
+     * compressed.
+     */
     private static String text(InetAddress address) {
         String text = address.getHostAddress().replaceFirst("%.*", "");
         return address instanceof Inet4Address ? text : text.replaceFirst("(?:(?:^|:)0){2,}(?::|$)", "::");

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How a manager was told to be found, kept in its data directory: what a command line leaves out stays as it was. Empty is what it was never
- * told.
+ * The name, addresses and ports from a manager's last start, stored in its data directory so that omitted options keep
+ * their values. An empty value was never given.
  */
 public record LastStart(Optional<String> name, Optional<String> advertise, Optional<String> listen,
         Optional<Integer> grpcPort, Optional<Integer> raftPort) {
@@ -23,16 +23,19 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
     private static final LastStart NONE = new LastStart(Optional.empty(), Optional.empty(), Optional.empty(),
             Optional.empty(), Optional.empty());
 
-    /** The one in a data directory, which need not be there. */
+    /** Reads the file from a data directory, which need not exist. */
     public static LastStart in(Path dataDir) throws IOException {
         Path file = dataDir.resolve(FILE);
         return Files.exists(file) ? parse(file) : NONE;
     }
 
-    /** With the address at which the others know the member of this directory, if it is one: that can't change by itself. */
+    /**
+     * Overrides the host and Raft port with the member's Raft address, if the directory has a member, because that
+     * address must not change implicitly.
+     */
     public LastStart at(Optional<NodeAddress> raft) {
         return raft.map(known -> new LastStart(name, Optional.of(known.host()),
-                // It may have been moved since, to where it can't listen as before.
+                // The manager may have moved since, to an address where the old listen address is unusable.
                 listen.filter(_ -> advertise.isEmpty() || advertise.get().equals(known.host())), grpcPort,
                 Optional.of(known.port()))).orElse(this);
     }
@@ -46,7 +49,7 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
         }
     }
 
-    /** For a directory whose node has left: whoever begins anew there is told anew. */
+    /** Deletes the file after the node has left, so that a new node in this directory needs its own options. */
     public static void forget(DataDirectory directory) throws IOException {
         Files.deleteIfExists(directory.resolve(FILE));
     }

@@ -5,15 +5,15 @@ import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 
-/** The ports on which a manager is to listen. */
+/** Checks that a manager's listen ports are available. */
 public final class ListeningPorts {
 
     private ListeningPorts() {}
 
     /**
-     * Tries them all for a moment, before anything is made or changed.
+     * Binds each port briefly, before anything is created or changed.
      *
-     * @throws StartupException with a line about the first that is not to be had
+     * @throws StartupException for the first port that is unavailable
      */
     public static void requireFree(ManagerOptions options) throws StartupException {
         requireFree(options.bindHost(), "--grpc-port", options.grpcPort());
@@ -29,7 +29,7 @@ public final class ListeningPorts {
             throw new StartupException("can't listen on " + host + ": it is not known on this machine");
         }
         try (ServerSocketChannel channel = ServerSocketChannel.open()) {
-            // What a manager that has just ended leaves in the kernel does not count.
+            // Ignore the TIME_WAIT sockets of a manager that has just exited.
             channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             channel.bind(address);
         } catch (IOException e) {

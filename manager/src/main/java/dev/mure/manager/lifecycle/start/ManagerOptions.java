@@ -12,21 +12,22 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How a manager is to run.
+ * The options of a manager.
  *
- * @param listen address to listen on; empty: loopback if others reach it there, else all
- * @param advertise host at which others reach it
- * @param httpPort where HTTP over TLS is served besides the socket
- * @param certificateNames at which clients look for this manager, besides the machine's name and where others reach it
- * @param socket path of the Unix socket; empty: in the data directory
- * @param socketGroup whose members may use the socket; empty: the group of the process
- * @param snapshotEntries log entries after which a snapshot is written
- * @param standby waits on the directory of a worker until the node is made a manager
- * @param init makes a new cluster on a fresh directory
- * @param join managers of the cluster to join on a fresh directory, HOST:PORT; empty if none were named
- * @param token join token, where one was given
- * @param autolock of a new cluster: its managers must be unlocked after each start
- * @param unlockKey unlocks this manager, where one was given
+ * @param listen the listen address; if empty, loopback when the advertised host is loopback, otherwise all addresses
+ * @param advertise the host at which other nodes reach this manager
+ * @param httpPort the port for HTTP over TLS, in addition to the Unix socket
+ * @param certificateNames the names under which clients reach this manager, in addition to the hostname and the
+ *     advertised host
+ * @param socket the path of the Unix socket; if empty, the socket is in the data directory
+ * @param socketGroup the group that may use the socket; if empty, the group of the process
+ * @param snapshotEntries the number of log entries after which a snapshot is written
+ * @param standby wait on a worker's directory until the node is promoted
+ * @param init create a new cluster in a fresh directory
+ * @param join the managers of the cluster to join with a fresh directory, HOST:PORT; empty if none were given
+ * @param token the join token, if one was given
+ * @param autolock for a new cluster: its managers must be unlocked after every start
+ * @param unlockKey the key that unlocks this manager, if one was given
  */
 public record ManagerOptions(Path dataDir, String name, Optional<String> listen, String advertise, int grpcPort,
         int raftPort,
@@ -39,7 +40,7 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
     private static final int MAX_ELECTION_TIMEOUT_MILLIS = 60_000;
     private static final int MIN_SNAPSHOT_ENTRIES = 100;
     private static final int MAX_SNAPSHOT_ENTRIES = 1_000_000;
-    /** With the longest names the request is just short enough. */
+    /** Keeps the certificate request just within its size limit with names of maximum length. */
     private static final int MAX_CERTIFICATE_NAMES = 10;
 
     public ManagerOptions {
@@ -47,7 +48,9 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         certificateNames = List.copyOf(certificateNames);
     }
 
-    /** Where clients look for this manager; on this machine too, which may be the end of a tunnel. */
+    /**
+     * Returns the names under which clients reach this manager. Includes localhost, which may be the end of a tunnel.
+     */
     public ServerNames hosts() {
         return ServerNames.of(Stream.concat(certificateNames.stream(),
                 Stream.of(advertise, HostName.ofThisMachine(), "localhost", AdvertisedAddress.LOOPBACK)).toList());
@@ -61,30 +64,30 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         return new NodeAddress(advertise, raftPort).toString();
     }
 
-    /** Where clients on other machines are served; empty if they are not. */
+    /** Returns the address for remote clients; empty if there is no HTTP port. */
     public String httpAddress() {
         return httpPort.map(port -> new NodeAddress(advertise, port).toString()).orElse("");
     }
 
-    /** Where the Unix socket is. */
+    /** Returns the absolute path of the Unix socket. */
     public Path socketPath() {
         return socket.orElse(dataDir.resolve(ManagerSocket.NAME)).toAbsolutePath();
     }
 
-    /** Whether only processes of this machine reach it. */
+    /** True if the manager is reachable only from this host. */
     public boolean isOnLoopback() {
         return AdvertisedAddress.isLoopback(advertise);
     }
 
-    /** The address to listen on. */
+    /** Returns the address to listen on. */
     public String bindHost() {
         return listen.orElse(AdvertisedAddress.bindHost(advertise));
     }
 
     /**
-     * Checks what can be known before anything is started.
+     * Checks everything that can be checked before startup.
      *
-     * @throws UsageException with one line that says what, where, and what to do
+     * @throws UsageException with one line that gives the problem, the option and the fix
      */
     public void validate() throws UsageException {
         port("--grpc-port", grpcPort);

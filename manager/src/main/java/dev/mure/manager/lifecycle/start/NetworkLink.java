@@ -9,15 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** One of a machine's network interfaces that is up, with the addresses by which others could reach it. */
+/** A network interface of the host that is up, with the addresses at which other hosts could reach it. */
 public record NetworkLink(String name, Kind kind, List<InetAddress> addresses) {
 
     enum Kind {
-        /** Network hardware, or what is built on it: a bond, a VLAN, a bridge with a network card in it. */
+        /** A physical interface, or one built on it: a bond, a VLAN, or a bridge that contains a network card. */
         HARDWARE,
-        /** Of the machine's own making, but a way out: that of a container, of a VPN. */
+        /** A virtual interface that leads off the host, such as a container's or a VPN's. */
         VIRTUAL,
-        /** Connects what runs on this machine, as those of container engines. */
+        /** A bridge that connects only local workloads, such as a container engine's. */
         INNER_BRIDGE
     }
 
@@ -27,7 +27,7 @@ public record NetworkLink(String name, Kind kind, List<InetAddress> addresses) {
         addresses = List.copyOf(addresses);
     }
 
-    /** Those of this machine, without loopback. */
+    /** Returns this host's interfaces, without loopback. */
     public static List<NetworkLink> ofThisMachine() throws SocketException {
         return NetworkInterface.networkInterfaces()
                 .filter(NetworkLink::isUp)

@@ -4,12 +4,15 @@ import ch.qos.logback.classic.pattern.ClassicConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.util.function.LongSupplier;
 
-/** The Raft term for the lines of the log: {@code %term}. A process has one manager, as it has one log. */
+/**
+ * The Logback converter for {@code %term}, the current Raft term. The term is static, because a process has one manager
+ * just as it has one log.
+ */
 public final class RaftTermConverter extends ClassicConverter {
 
     private static volatile LongSupplier term = () -> 0;
 
-    /** From now on lines tell this term. */
+    /** Sets the source of the term for subsequent log lines. */
     public static void follow(LongSupplier present) {
         term = present;
     }

@@ -5,14 +5,17 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells whoever started the process that it does all it can for now: it manages, stands by, or waits to be unlocked. */
+/**
+ * Notifies the service manager that startup is complete: the process is managing, standing by, or waiting to be
+ * unlocked.
+ */
 public final class ReadyNotifier {
 
     private static final Logger log = LoggerFactory.getLogger(ReadyNotifier.class);
 
     private ReadyNotifier() {}
 
-    /** May be told again. */
+    /** Sends the notification. May be called repeatedly. */
     public static void tell() {
         try {
             SystemdNotify.ready();

@@ -1,6 +1,6 @@
 package dev.mure.manager.lifecycle.start;
 
-/** A manager that can't start. The message is one line: what, where, what to do. */
+/** Thrown when a manager cannot start. The message is one line with the problem, its location and the fix. */
 public final class StartupException extends Exception {
 
     private static final long serialVersionUID = 1L;

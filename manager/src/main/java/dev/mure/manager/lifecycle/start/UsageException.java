@@ -1,6 +1,6 @@
 package dev.mure.manager.lifecycle.start;
 
-/** The command line can't be followed. The message is one line: what, where, what to do. */
+/** Thrown when the command line is invalid. The message is one line with the problem, its location and the fix. */
 public final class UsageException extends Exception {
 
     private static final long serialVersionUID = 1L;

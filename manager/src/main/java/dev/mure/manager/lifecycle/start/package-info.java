@@ -1,4 +1,4 @@
-/** How a manager is told to start: its options and addresses, and what is remembered of them. */
+/** A manager's startup options and addresses, and the ones stored from its last start. */
 @NullMarked
 package dev.mure.manager.lifecycle.start;
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Locks the file of data keys as the state says, on a thread of its own. */
+/** Keeps the key file locked or unlocked according to the cluster's autolock setting, on a dedicated thread. */
 public final class Autolock implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Autolock.class);

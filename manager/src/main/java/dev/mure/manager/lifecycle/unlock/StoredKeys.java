@@ -13,14 +13,14 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** The data keys in the directory of a manager, for a process that begins. */
+/** Loads the data keys from a manager's data directory at startup. */
 public record StoredKeys(DataDirectory directory, RandomGenerator random) {
 
     /**
-     * The keys; while they are locked the Unix socket is open, so that somebody can unlock them.
+     * Returns the keys. While they are locked, serves the Unix socket and blocks until an operator unlocks them.
      *
-     * @param given the unlock key, where somebody gave one
-     * @param socket where it is
+     * @param unlockKey the unlock key, if one was given
+     * @param socket the socket to serve
      */
     public DataKeys await(String clusterId, Optional<UnlockKey> given, HttpApiServer.Socket socket)
             throws IOException, StartupException, InterruptedException {
@@ -31,10 +31,10 @@ public record StoredKeys(DataDirectory directory, RandomGenerator random) {
     }
 
     /**
-     * The keys, unlocked.
+     * Returns the unlocked keys.
      *
-     * @param given the unlock key, where somebody gave one
-     * @throws StartupException with one line that says what is missing or wrong
+     * @param unlockKey the unlock key, if one was given
+     * @throws StartupException with a one-line message if the unlock key is missing or wrong
      */
     public DataKeys open(String clusterId, Optional<UnlockKey> given) throws IOException, StartupException {
         KeyFile file = new KeyFile(directory, random);

@@ -7,18 +7,18 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
-/** The unlock key that a process was given at its start. */
+/** Reads the unlock key that was given to the process at startup. */
 public final class UnlockKeyOption {
 
-    /** The variable that may hold it. */
+    /** The environment variable that may hold the key. */
     static final String VARIABLE = "MURE_UNLOCK_KEY";
 
     private UnlockKeyOption() {}
 
     /**
-     * The key of {@code --unlock-key-file}, else of the environment; empty if there is none.
+     * Returns the key from {@code --unlock-key-file}, otherwise from the environment; empty if there is none.
      *
-     * @throws IllegalArgumentException with one line that says where it is and what is wrong with it; it does not repeat it
+     * @throws IllegalArgumentException with a one-line message that gives the source and the problem, but not the key
      */
     public static Optional<UnlockKey> find(Optional<Path> file, Map<String, String> environment) {
         if (file.isPresent()) {

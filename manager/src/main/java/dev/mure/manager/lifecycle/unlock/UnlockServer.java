@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Unix socket of a manager that is locked: open until somebody has unlocked it. The manager takes no part in its cluster meanwhile,
- * and knows of no certificate whether it was revoked, so nobody is heard over the network.
+ * Serves the Unix socket of a locked manager until it is unlocked. The manager takes no part in its cluster meanwhile
+ * and cannot check certificates for revocation, so it accepts no network connections.
  */
 final class UnlockServer {
 
     private static final Logger log = LoggerFactory.getLogger(UnlockServer.class);
 
-    /** In which the answer to whoever unlocked it gets out. */
+    /** Time for the response to the unlock request to be sent. */
     private static final Duration LAST_ANSWER = Duration.ofSeconds(1);
 
     private final KeyFile file;
@@ -50,7 +50,7 @@ final class UnlockServer {
                         new HealthHandler(() -> Optional.of(LockedControl.LOCKED))));
     }
 
-    /** Waits, for as long as it takes, until somebody brought the key. */
+    /** Blocks, without a timeout, until the unlock key is supplied. */
     DataKeys awaitKey() throws IOException, InterruptedException {
         Thread stop = Thread.ofPlatform().name("stop").unstarted(this::stop);
         Runtime.getRuntime().addShutdownHook(stop);
@@ -80,7 +80,7 @@ final class UnlockServer {
         calls.close();
     }
 
-    /** A planned stop. */
+    /** The shutdown hook: exits with status 0, because the stop is planned. */
     private void stop() {
         try {
             close();

@@ -1,4 +1,4 @@
-/** The key with which a manager opens its own data. */
+/** Unlocking of the data keys with which a manager decrypts its own data. */
 @NullMarked
 package dev.mure.manager.lifecycle.unlock;
 

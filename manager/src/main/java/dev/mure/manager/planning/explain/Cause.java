@@ -13,22 +13,22 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Why something is not as wanted, with all that is to be said of it. */
+/** The reason why an object is not in its desired state, with all data needed to describe the problem. */
 sealed interface Cause {
 
     ProblemKind trouble();
 
     /**
-     * Nothing can be decided.
+     * The cluster has no leader, so no decisions can be made.
      *
-     * @param words as a refused request gets them
+     * @param message the message that a rejected request would receive
      */
     record Leaderless(ProblemKind trouble, String words) implements Cause {}
 
     /**
-     * The cluster's root certificate is not good at this time.
+     * The cluster's root certificate is expired or not yet valid.
      *
-     * @param dates from when to when it is
+     * @param validity the certificate's validity period
      */
     record RootOutOfTime(String dates) implements Cause {
         @Override
@@ -37,7 +37,7 @@ sealed interface Cause {
         }
     }
 
-    /** A manager does not answer, and the others go on without it. */
+    /** A manager does not respond, and the others continue without it. */
     record SilentManager(Node node, Instant since) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -45,7 +45,7 @@ sealed interface Cause {
         }
     }
 
-    /** A node takes no tasks. */
+    /** A node accepts no new tasks. */
     record ClosedNode(Node node, NodeUnavailability why) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -57,7 +57,7 @@ sealed interface Cause {
         }
     }
 
-    /** Tasks are still on a node that is drained. */
+    /** A drained node still has tasks. */
     record Draining(Node node, List<Staying> tasks) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -66,16 +66,16 @@ sealed interface Cause {
     }
 
     /**
-     * A task that has not left yet.
+     * A task that has not left a drained node yet.
      *
-     * @param behind what keeps it, where that is more than that it takes its time
+     * @param blockedBy the problem that blocks the eviction; empty if the eviction merely takes time
      */
     record Staying(Task task, String why, Optional<Cause> behind) {}
 
     /**
-     * A route of a machine takes what is meant for networks on other nodes.
+     * A route on a host captures traffic that is destined for overlay networks on other nodes.
      *
-     * @param networks names; empty if it concerns only the addresses by which nodes reach each other
+     * @param networks the names of the affected networks; empty if only the mesh addresses of the nodes are affected
      */
     record Detour(Node node, MachineRange way, List<String> networks) implements Cause {
         @Override
@@ -85,9 +85,9 @@ sealed interface Cause {
     }
 
     /**
-     * The engine of a node closes a network to other nodes until it is made anew.
+     * A node's engine isolates a network from other nodes until the network is recreated there.
      *
-     * @param tasks that are in it there
+     * @param tasks the node's tasks that are attached to the network
      */
     record OutdatedNetwork(Node node, String network, List<Task> tasks) implements Cause {
         @Override
@@ -96,7 +96,7 @@ sealed interface Cause {
         }
     }
 
-    /** A service fails on a node again and again. */
+    /** A service fails repeatedly on a node. */
     record AvoidedNode(Node node, Service service, Task failed) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -104,13 +104,13 @@ sealed interface Cause {
         }
     }
 
-    /** A task waits for a node. */
+    /** A task is waiting for a node. */
     record Unplaced(ProblemKind trouble, Task task, List<RejectedNode> refusing) implements Cause {}
 
     /**
-     * A task waits for the node that has its data.
+     * A task is waiting for the node that holds its data.
      *
-     * @param holder empty if it was removed
+     * @param holder that node; empty if it was removed
      */
     record DataAway(Task task, Optional<Node> holder) implements Cause {
         @Override
@@ -119,7 +119,7 @@ sealed interface Cause {
         }
     }
 
-    /** A task waits on its node until a task of a removed service has stopped using its data. */
+    /** A task waits on its node until a task of a removed service has stopped using the same data. */
     record DataInUse(Task task, RemovalFence.Blocker blocker) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -127,7 +127,7 @@ sealed interface Cause {
         }
     }
 
-    /** Nothing can take the place of a task on a node that is down. */
+    /** A task is on a node that is down and cannot be replaced. */
     record NodeAway(Task task) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -136,14 +136,14 @@ sealed interface Cause {
     }
 
     /**
-     * A task ended by itself, and its slot is tried again.
+     * A task terminated on its own, and its slot is being retried.
      *
-     * @param inARow restarts without a task that ran well in between
-     * @param nextMillis state time of the next try; 0 if it is under way
+     * @param consecutiveRestarts the number of restarts since a task last ran stably
+     * @param nextRetryMillis the state time of the next attempt; 0 if the attempt is in progress
      */
     record Failed(ProblemKind trouble, Task task, int inARow, long nextMillis) implements Cause {}
 
-    /** A slot is not started again. */
+    /** A slot's task has terminated and is not restarted. */
     record GivenUp(Task task) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -151,7 +151,7 @@ sealed interface Cause {
         }
     }
 
-    /** A task takes long to get to run. */
+    /** A task takes a long time to start. */
     record Slow(Task task) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -159,13 +159,13 @@ sealed interface Cause {
         }
     }
 
-    /** A rollout does not go on by itself, or went back. */
+    /** A rollout is paused or was rolled back. */
     record Stopped(ProblemKind trouble, Service service, Rollout rollout) implements Cause {}
 
     /** The latest deployment of a stack is in progress, or has failed. */
     record Deployment(ProblemKind trouble, String stack, StackRollout rollout) implements Cause {}
 
-    /** A published port does not answer on some nodes. */
+    /** A published port is unreachable on some nodes. */
     record ClosedPort(Service service, ClosedPorts.Closed port) implements Cause {
         @Override
         public ProblemKind trouble() {
@@ -173,7 +173,7 @@ sealed interface Cause {
         }
     }
 
-    /** A global service has no node. */
+    /** A global service has no eligible node. */
     record Nowhere(ProblemKind trouble, Service service, String why) implements Cause {}
 
     /** A removed service still has tasks. */

@@ -14,22 +14,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Published ports that don't answer on some nodes, for another program has them there, or on any, for no node has their address. */
+/**
+ * Finds published ports that are unreachable, either on some nodes because another process holds the port there, or on
+ * all nodes because no node has the port's bind address.
+ */
 public final class ClosedPorts {
 
     private static final int MOST_NAMES = 3;
 
-    /** Where one is closed. */
+    /** A node on which the port could not be opened, and the reason. */
     record At(Node node, String reason) {}
 
     /**
-     * One of a service.
+     * An unreachable published port of a service.
      *
-     * @param nodes empty if no node has the port's address
+     * @param nodes the affected nodes; empty if no node has the port's bind address
      */
     record Closed(IngressPort port, List<At> nodes) {
 
-        /** For example {@code port 8080 does not answer on n1: python3 (process 4711) has it}. */
+        /** Returns, for example, {@code port 8080 does not answer on n1: python3 (process 4711) has it}. */
         String words() {
             if (nodes.isEmpty()) {
                 return "port " + number(port) + " does not answer: it is bound to " + port.getOnlyAt()
@@ -76,7 +79,7 @@ public final class ClosedPorts {
         if (closed.isEmpty()) {
             return List.of();
         }
-        // Of several agents on one machine the first has the port, and answers for all.
+        // If several agents share a host, the first one binds the port and serves it for all of them.
         Map<String, List<Node>> machines = ready.stream().collect(Collectors.groupingBy(ClosedPorts::machine));
         return closed.stream()
                 .filter(node -> machine(node).isEmpty()
@@ -86,7 +89,10 @@ public final class ClosedPorts {
                 .toList();
     }
 
-    /** A UDP port is opened address by address, so the agents of one machine may have shared it out. */
+    /**
+     * True if the agents of one host together serve the port. A UDP port is bound per address, so each agent may hold
+     * only some of the addresses.
+     */
     private static boolean answers(List<Node> agents, IngressPort port) {
         List<ClosedPort> closed = agents.stream().flatMap(node -> closed(node, port).stream()).toList();
         List<ClosedPort> partly = closed.stream().filter(one -> one.getAddressesCount() > 0).toList();
@@ -102,7 +108,7 @@ public final class ClosedPorts {
         return node.getDescription().getClosedPortsList().stream().filter(closed -> isOf(closed, port)).findFirst();
     }
 
-    /** The address at which other agents reach it, without the port; empty if they don't. */
+    /** Returns the node's traffic address without the port; empty if the node has none. */
     private static String machine(Node node) {
         String address = node.getDescription().getTrafficAddress();
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
@@ -112,7 +118,7 @@ public final class ClosedPorts {
         return new HostPort(closed.getProtocol(), closed.getNumber()).equals(HostPort.of(port));
     }
 
-    /** All of a service in one line; empty if they answer everywhere. */
+    /** Describes all unreachable ports of a service in one line; empty if there are none. */
     public static String words(ClusterState state, Service service) {
         return of(state, service).stream().map(Closed::words).collect(Collectors.joining("; "));
     }

@@ -12,7 +12,7 @@ final class DeploymentCauses {
 
     private DeploymentCauses() {}
 
-    /** Returns nothing for a deployment that completed, or that a user rolled back. */
+    /** Returns empty for a deployment that completed or that a user rolled back. */
     static Optional<Cause> of(NamedObject stack) {
         StackRollout rollout = stack.getStack().getRollout();
         Optional<ProblemKind> trouble = switch (rollout.getState()) {

@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Says what is not as wanted, why, and what to do; the most urgent first. Empty lists mean that all is well. */
+/**
+ * Explains what is not in its desired state, why, and what to do about it. Results are sorted by urgency, most urgent
+ * first; an empty list indicates that there are no problems.
+ */
 public final class Explanations {
 
     private final ClusterState state;
@@ -31,9 +34,9 @@ public final class Explanations {
     private final FindingText wording;
 
     /**
-     * Those of one moment.
+     * Creates the explanations for one snapshot of the state.
      *
-     * @param nowMillis the state clock
+     * @param nowMillis the current state time
      */
     public Explanations(ClusterState state, long nowMillis, ManagerObservations managers) {
         this.state = state;
@@ -44,19 +47,22 @@ public final class Explanations {
         this.wording = new FindingText(state, nowMillis, new RootCauses(state, managers));
     }
 
-    /** Of everything; among equals the managers, the nodes by name, the services by name. */
+    /**
+     * Explains the whole cluster. Within one urgency, cluster-wide problems come first, then nodes by name, then
+     * services by name.
+     */
     public List<Explanation> all() {
         List<Finding> found = new ArrayList<>(cluster());
         state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(found::addAll);
         state.services().stream().sorted(Comparator.comparing(Service::getName))
                 .flatMap(service -> find(service).stream())
-                // Its node is told already, with all that waits for it.
+                // The node is already reported, together with the tasks that wait for it.
                 .filter(finding -> !(finding.cause() instanceof Cause.NodeAway))
                 .forEach(found::add);
         return worded(found);
     }
 
-    /** Of the managers: nothing is decided while nobody leads. */
+    /** Explains cluster-wide problems of the managers, such as a missing leader, which blocks all decisions. */
     public List<Explanation> ofCluster() {
         return worded(cluster());
     }
@@ -76,12 +82,15 @@ public final class Explanations {
         return worded(Stream.concat(deployment, members.stream().flatMap(member -> find(member).stream())).toList());
     }
 
-    /** Of nothing but the node. */
+    /** Explains only the node itself, not its tasks. */
     public List<Explanation> ofItself(Node node) {
         return worded(find(node));
     }
 
-    /** Of the node, and of tasks that fail there. Who asks for one node wants to know as well that somebody took it out of use. */
+    /**
+     * Explains the node and the tasks that fail on it. A drained or paused node is reported too, because that matters
+     * to a user who inspects this one node.
+     */
     public List<Explanation> of(Node node) {
         List<Finding> found = new ArrayList<>(find(node));
         if (found.isEmpty() && node.hasDescription()) {
@@ -103,7 +112,7 @@ public final class Explanations {
         return worded(found);
     }
 
-    /** Of the slot that the task belongs to: an older task of it is history. */
+    /** Explains the slot that the task belongs to, because an older task of the slot is only history. */
     public List<Explanation> of(Task task) {
         return worded(find(slotOf(task)).stream().toList());
     }
@@ -175,13 +184,16 @@ public final class Explanations {
         return Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
     }
 
-    /** Whether a paused update or its way back says already why a slot failed. */
+    /** True if the paused update or its rollback already reports the slot's failure. */
     private static boolean tells(Cause whole, Cause ofSlot) {
         return whole instanceof Cause.Stopped stopped && ofSlot instanceof Cause.Failed failed
                 && stopped.rollout().getFailure().getError().equals(failed.task().getStatus().getError());
     }
 
-    /** Hundreds of slots may have one trouble: the first of them is told, with the names of the others. */
+    /**
+     * Merges findings of the same problem, which hundreds of slots may share. The first slot is reported, with the
+     * names of the others.
+     */
     private static List<Finding> alikeTogether(Stream<Finding> findings) {
         Map<String, List<Finding>> byTrouble = findings.collect(Collectors.groupingBy(
                 finding -> finding.cause().trouble() + words(finding.cause()), LinkedHashMap::new,

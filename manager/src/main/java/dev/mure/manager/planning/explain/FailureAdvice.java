@@ -20,7 +20,7 @@ import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.Optional;
 
-/** Advises on tasks that failed, by the kind of failure. */
+/** Builds advice for failed tasks, by kind of failure. */
 final class FailureAdvice {
 
     private final ClusterState state;
@@ -132,7 +132,10 @@ final class FailureAdvice {
         });
     }
 
-    /** More time does not help members that wait for each other under a name that only ready tasks have. */
+    /**
+     * Returns a hint for replicas that discover each other by a DNS name that resolves only to healthy tasks. A longer
+     * start period does not break that deadlock.
+     */
     private static String peerHint(Service service, TaskSpec spec) {
         String name = service.getName();
         boolean several = service.hasGlobal() || service.getReplicated().getReplicas() > 1;
@@ -147,7 +150,7 @@ final class FailureAdvice {
                 .isEmpty();
     }
 
-    /** Where the same service worked before, that is the way out; what failed can be mended in peace. */
+    /** Recommends a rollback if an earlier revision worked, so that the failure can be fixed without time pressure. */
     private Optional<Step> back(Service service, Task failed) {
         return failed.getRevision() == service.getRevision()
                 ? Rollback.target(state, service)

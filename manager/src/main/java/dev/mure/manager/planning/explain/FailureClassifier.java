@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** What an agent's line of a failed task means. The line is all that there is of it, and much of that are the engine's own words. */
+/**
+ * Classifies a failed task by the error message from its agent. No structured cause is available, and much of the
+ * message is the engine's own text.
+ */
 final class FailureClassifier {
 
     private static final int KILLED = 128 + 9;
 
-    /** The first that is found counts. */
+    /** Maps an error pattern to a problem. The first matching rule wins. */
     private record Rule(Pattern words, ProblemKind trouble) {
         Rule(String words, ProblemKind trouble) {
             this(Pattern.compile(words), trouble);
@@ -39,7 +42,10 @@ final class FailureClassifier {
                     ProblemKind.COMMAND_MISSING),
             new Rule("^no such image", ProblemKind.IMAGE_MISSING));
 
-    /** The engine reports nothing when /dev/shm fills up, so only the program's output shows it: dd, PostgreSQL, PyTorch, Chromium. */
+    /**
+     * The engine reports nothing when /dev/shm fills up, so only the program's output shows it: dd, PostgreSQL,
+     * PyTorch, Chromium.
+     */
     private static final Pattern SHM_FULL = Pattern.compile(
             "(/dev/shm|shared memory).*no space left|no space left.*/dev/shm|insufficient shared memory"
                     + "|free space in temporary directory for shared memory",

@@ -5,11 +5,11 @@ import dev.mure.v1.Urgency;
 import java.util.List;
 
 /**
- * Something that is not as wanted.
+ * An object that is not in its desired state, and the cause.
  *
- * @param id of the service, node or task; empty for the cluster
+ * @param id the id of the service, node or task; empty for the cluster
  * @param name for example {@code web.2}
- * @param others further slots of the service with the same trouble
+ * @param others the names of further slots of the service that have the same problem
  */
 record Finding(Subject subject, String id, String name, Cause cause, Urgency urgency, List<String> others) {
 

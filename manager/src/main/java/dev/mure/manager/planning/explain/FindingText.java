@@ -28,10 +28,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Puts findings into words: all of them here, but for what to do next ({@link Remediation}) and what lists say as well. */
+/**
+ * Renders findings as human-readable explanations. All text is built here, except the advice ({@link Remediation}) and
+ * messages that listings show too.
+ */
 final class FindingText {
 
-    /** All of a trouble has to fit on a screen. */
+    /** Limits the details so that one explanation fits on a screen. */
     private static final int MOST_DETAILS = 6;
 
     private final ClusterState state;
@@ -180,7 +183,7 @@ final class FindingText {
         return shortened(lines, line -> line);
     }
 
-    /** Of hundreds only those are put into words that are shown. */
+    /** Formats only the items that are shown, because there may be hundreds. */
     private static <T> List<String> shortened(List<T> all, Function<T, String> words) {
         int shown = all.size() <= MOST_DETAILS ? all.size() : MOST_DETAILS - 1;
         List<String> lines = new ArrayList<>(all.subList(0, shown).stream().map(words).toList());
@@ -190,7 +193,7 @@ final class FindingText {
         return lines;
     }
 
-    /** For example {@code n1: needs 64GiB of memory, 7.5GiB left}. */
+    /** Returns, for example, {@code n1: needs 64GiB of memory, 7.5GiB left}. */
     private String refusal(RejectedNode refusing) {
         Node node = refusing.node();
         String why = switch (refusing.obstacle()) {
@@ -213,13 +216,13 @@ final class FindingText {
         return version.isEmpty() ? "it does not say its version" : "Mure " + version;
     }
 
-    /** The last lines of a failed job are often the end of a stack trace. */
+    /** Points to the full log of a failed job, because its last lines are often only the end of a stack trace. */
     private Optional<String> wholeLog(Task task) {
         return state.service(task.getServiceId()).filter(Service::hasJob)
                 .map(job -> "whole log: mure service logs " + job.getName());
     }
 
-    /** Where the slot failed how often, and what more is known of such an end. */
+    /** Lists how often the slot failed on each node, and further details on this kind of failure. */
     private List<String> tries(ProblemKind trouble, Task failed) {
         List<String> lines = new ArrayList<>();
         Map<String, Integer> byNode = new TreeMap<>();

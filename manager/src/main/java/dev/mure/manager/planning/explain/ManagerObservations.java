@@ -5,17 +5,18 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a manager sees of the others, which is in no state.
+ * One manager's local observations of the managers, which are not part of the replicated state.
  *
- * @param quorumLost names who does not answer; empty while enough do for a leader
- * @param leaderlessSince empty while it knows a leader
- * @param silentSince those that don't answer, by node id
- * @param rootDates from when to when the cluster's root certificate is good; empty if that is so by this manager's clock
+ * @param quorumLost a message that names the unreachable managers; empty while a quorum is reachable
+ * @param leaderlessSince empty while a leader is known
+ * @param unreachableSince the time since which each unreachable manager has not responded, by node id
+ * @param invalidRootDates the validity period of the cluster's root certificate; empty if the certificate is valid by
+ *     this manager's clock
  */
 public record ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
         Map<String, Instant> silentSince, Optional<String> rootDates) {
 
-    /** All answer, and one leads. */
+    /** All managers are reachable, and there is a leader. */
     public static final ManagerObservations ALL = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
             Optional.empty());
 

@@ -24,7 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds what is wrong with nodes. One that a user drained or paused is as wanted, as soon as its tasks have gone. */
+/**
+ * Finds the problems of nodes. A node that a user drained or paused is not a problem once its evicted tasks are gone.
+ */
 final class NodeCauses {
 
     private final ClusterState state;
@@ -41,7 +43,7 @@ final class NodeCauses {
 
     List<Cause> of(Node node) {
         List<Cause> causes = new ArrayList<>();
-        // Whoever leaves is to be down.
+        // A node that is leaving the cluster is expected to be down.
         Optional<NodeUnavailability> trouble = node.hasDescription() && !node.getLeaving()
                 ? NodeUnavailability.of(node).filter(found -> switch (found.kind()) {
                     case DOWN, ENGINE -> true;
@@ -91,7 +93,7 @@ final class NodeCauses {
                 .toList();
     }
 
-    /** The nodes on which a service fails again and again, with the last task that did. */
+    /** Returns the nodes on which the service fails repeatedly, each with its last failed task. */
     List<Cause.AvoidedNode> avoidedBy(Service service) {
         return FailingNodes.of(state, service.getId(), service.getRevision(), nowMillis)
                 .stream()

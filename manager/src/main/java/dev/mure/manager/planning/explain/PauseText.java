@@ -8,7 +8,7 @@ import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 
-/** Why a rollout is paused, and what ends that. */
+/** Describes why a rollout is paused and how to continue it. */
 final class PauseText {
 
     private final ClusterState state;
@@ -19,7 +19,10 @@ final class PauseText {
         this.nowMillis = nowMillis;
     }
 
-    /** For example {@code paused: web.1 failed on node n1: task: non-zero exit (1): update to a mended image, resume or roll back}. */
+    /**
+     * Returns the reason and the advice in one line, such as
+     * {@code paused: web.1 failed on node n1: task: non-zero exit (1): …}.
+     */
     String why(Rollout rollout) {
         if (rollout.getCanaryUntilClockMillis() > nowMillis) {
             return canary(rollout);
@@ -62,7 +65,7 @@ final class PauseText {
         return name + "." + failure.getSlot() + " failed" + node + error;
     }
 
-    /** How long it goes on watching its canary. */
+    /** Describes the time left until the canary is promoted automatically. */
     String canary(Rollout rollout) {
         return "canary: promoted in " + TimeText.left(rollout.getCanaryUntilClockMillis() - nowMillis)
                 + " if all of it stays good";

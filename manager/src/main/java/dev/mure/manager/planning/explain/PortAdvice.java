@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Advises on ports that are taken, with a command that publishes a free one. */
+/** Builds advice for port conflicts, with a command that publishes a free port. */
 final class PortAdvice {
 
     private final ClusterState state;
@@ -27,7 +27,7 @@ final class PortAdvice {
         this.state = state;
     }
 
-    /** For a published port that another program holds. */
+    /** Advises on a published port that another process holds, or whose bind address no node has. */
     Step forClosed(Service service, ClosedPorts.Closed closed) {
         if (closed.nodes().isEmpty()) {
             IngressPort port = closed.port();
@@ -45,7 +45,10 @@ final class PortAdvice {
         return publish(port, free(port, List.of()), service);
     }
 
-    /** A service that is in its own way has more tasks than nodes; one that is in another's way takes the next port. */
+    /**
+     * Advises on a task that is unschedulable because of a host port. A service that conflicts with itself has more
+     * tasks than nodes; a service that conflicts with another one should use the next free port.
+     */
     Step forUnplaced(Service service, Task task, List<RejectedNode> suitable) {
         List<RejectedNode> taken = suitable.stream().filter(node -> node.obstacle() == PlacementFailure.HOST_PORT).toList();
         boolean ownTasks = taken.stream()
@@ -88,7 +91,7 @@ final class PortAdvice {
                 + port.getTargetPort() + ",published=" + published + ",protocol=" + protocol + ' ' + service;
     }
 
-    /** The next one that nobody is known to have on any node. */
+    /** Returns the next port number that is not known to be in use on any node. */
     private int free(IngressPort port) {
         PortConfig onNodes = PortConfig.newBuilder().setProtocol(port.getProtocol()).build();
         Set<HostPort> taken = Stream.concat(

@@ -25,14 +25,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The one thing to do about a trouble: what leads back to a good state soonest and loses nothing. */
+/** Recommends one action for a problem: the fastest way to restore the desired state without losing anything. */
 final class Remediation {
 
     /**
-     * What to do.
+     * A recommended action.
      *
-     * @param command that does it; empty if there is none
-     * @param action the same for programs, where one request does it
+     * @param command the shell command that performs it; empty if there is none
+     * @param action the machine-readable form, if a single request performs it
      */
     record Step(String words, String command, Optional<Action> action) {
 
@@ -158,7 +158,10 @@ final class Remediation {
         };
     }
 
-    /** What a user took out of use comes first: that is one command. */
+    /**
+     * Recommends making one of the nodes available. Paused and drained nodes are preferred, because one command
+     * reactivates them.
+     */
     private Step takeIntoUse(List<Node> nodes) {
         return nodes.stream()
                 .flatMap(node -> NodeUnavailability.of(node).map(why -> new Cause.ClosedNode(node, why)).stream())
@@ -172,7 +175,7 @@ final class Remediation {
                 .orElseGet(() -> new Step("add a node", ADD_NODE));
     }
 
-    // ---- tasks without a node
+    // ---- unschedulable tasks
 
     private Step place(Cause.Unplaced unplaced) {
         Service service = state.service(unplaced.task().getServiceId()).orElseGet(Service::getDefaultInstance);
@@ -214,7 +217,7 @@ final class Remediation {
                 "mure service update --image IMAGE " + service.getName()).by(Action.Kind.UPDATE_IMAGE, service);
     }
 
-    /** Asking for a little less is a way only where most of it is there. */
+    /** Recommends a smaller reservation only if a node has at least half of the reserved amount free. */
     private static Step room(Service service, List<RejectedNode> suitable, ResourceShortage.Resource resource, String flag) {
         return suitable.stream()
                 .flatMap(node -> node.shortages().stream())
@@ -227,7 +230,11 @@ final class Remediation {
                 .orElseGet(() -> new Step("add a node that is large enough, or reserve less", ADD_NODE));
     }
 
-    /** @param node one of those that don't meet the constraints */
+    /**
+     * Recommends a node label that would satisfy the constraints, or else a new node.
+     *
+     * @param node a node that does not meet the constraints
+     */
     private Step label(Service service, TaskSpec spec, Optional<Node> node) {
         String unmet = node.flatMap(one -> Constraints.of(spec.getPlacement()).unmetBy(one)).orElse("");
         int equals = unmet.indexOf("==");
@@ -242,7 +249,7 @@ final class Remediation {
                         + ShellQuoting.quoted(NodeReference.of(state, node.get())));
     }
 
-    /** Best one that takes tasks. */
+    /** Returns a node that accepts tasks, or else any node. */
     private static Optional<Node> inUse(List<Node> nodes) {
         return nodes.stream().filter(node -> NodeUnavailability.of(node).isEmpty()).findFirst()
                 .or(() -> nodes.stream().findFirst());
@@ -288,13 +295,13 @@ final class Remediation {
         };
     }
 
-    // ---- names
+    // ---- helpers
 
     private TaskSpec spec(Task task) {
         return ExpandedSpec.of(state, task);
     }
 
-    /** One that keeps it from other nodes. */
+    /** Returns the name of a volume that ties the task to a node. */
     private String volume(Task task) {
         return new DataLocator(state).binding(task).keySet().stream().findFirst().orElse("VOLUME");
     }

@@ -29,14 +29,14 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** A rollout as a picture: its slots in their order on their lanes, and the gates between them. */
+/** Builds the timeline of a rollout: its slots in order on their lanes, and the gates between them. */
 public final class RolloutTimelines {
 
-    /** Nobody draws more, and it is sent again and again. */
+    /** Limits the size of a timeline, because no client draws more slots and the timeline is sent repeatedly. */
     private static final int MOST_SLOTS = 100;
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** The planner only counts lanes. Here a slot gets the one that is free first. */
+    /** The planner only counts lanes. For display, each slot is assigned the lane that becomes free first. */
     private record Lane(int number, long freeAtMillis) {}
 
     private final ClusterState state;
@@ -47,7 +47,7 @@ public final class RolloutTimelines {
     private final int allSlots;
     private final List<SlotView> begun;
     private final List<SlotView> ahead;
-    /** How long a slot has its lane. */
+    /** The estimated time for which a slot occupies its lane. */
     private final OptionalLong turnMillis;
     private final PriorityQueue<Lane> lanes =
             new PriorityQueue<>(Comparator.comparingLong(Lane::freeAtMillis).thenComparingInt(Lane::number));
@@ -67,7 +67,7 @@ public final class RolloutTimelines {
                 .toList();
         Map<Integer, Integer> turns = new HashMap<>();
         SlotPriority.ahead(state, service, rollout).forEach(slot -> turns.put(slot, turns.size()));
-        // Those that wait for their node have no turn yet.
+        // Slots that wait for their node have no rank yet and sort last.
         this.ahead = slots.stream()
                 .filter(SlotView::toBegin)
                 .sorted(Comparator.comparingInt(slot -> turns.getOrDefault(slot.slot().number(), Integer.MAX_VALUE)))
@@ -79,9 +79,9 @@ public final class RolloutTimelines {
     }
 
     /**
-     * That of one moment.
+     * Builds the timeline for one snapshot of the state.
      *
-     * @param nowMillis the state clock
+     * @param nowMillis the current state time
      */
     public static RolloutCourse of(ClusterState state, Service service, Rollout rollout, long nowMillis) {
         return new RolloutTimelines(state, service, rollout, nowMillis).course();
@@ -167,7 +167,7 @@ public final class RolloutTimelines {
 
     // ---- gates
 
-    /** By the number of slots before them. Behind the last slot a rollout does not pause. */
+    /** Returns the gates, keyed by the number of slots before each. A rollout does not pause after its last slot. */
     private Map<Integer, CourseGate> gates(int slots) {
         List<Stage> toCome = Stage.ahead(rollout, policy, allSlots);
         Map<Integer, CourseGate> gates = new TreeMap<>();
@@ -187,7 +187,10 @@ public final class RolloutTimelines {
         return gate.setState(toCome ? CourseGate.State.AHEAD : CourseGate.State.PASSED).build();
     }
 
-    /** When the slots behind it may begin, once all before it have their lanes. */
+    /**
+     * Estimates when the slots after the gate may start. All slots before the gate must already have been assigned a
+     * lane.
+     */
     private long passedAt(CourseGate gate) {
         boolean byItself = RolloutViews.passedByItself(new Stage(gate.getAfterSlots(), gate.getKind()), policy);
         return byItself && lastEndMillis != NEVER

@@ -23,10 +23,13 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** What a user is shown of a rollout: how far it got, what it waits for, how long it will take. Read off the state only. */
+/**
+ * Builds the view of a rollout that users see: its progress, what it waits for, and its estimated duration. Derived
+ * from the state alone.
+ */
 public final class RolloutViews {
 
-    /** A screen full; of the rest the number is told. */
+    /** About one screen. Further lines are only counted. */
     private static final int MAX_LINES = 20;
     private static final long DEADLINE_NEAR_MILLIS = 60_000;
 
@@ -36,9 +39,9 @@ public final class RolloutViews {
     private final WaitText waits;
 
     /**
-     * Views of one moment.
+     * Creates the views for one snapshot of the state.
      *
-     * @param nowMillis the state clock
+     * @param nowMillis the current state time
      */
     public RolloutViews(ClusterState state, long nowMillis) {
         this.state = state;
@@ -77,7 +80,7 @@ public final class RolloutViews {
         return shown;
     }
 
-    /** For people and for programs. */
+    /** A wait condition in human-readable and in structured form. */
     private record Told(String line, RolloutWait data) {
 
         Told(WaitCondition waiting) {
@@ -111,7 +114,10 @@ public final class RolloutViews {
                 : Optional.empty();
     }
 
-    /** What keeps the next slot from being begun although there is one; nothing if lanes are merely in work. */
+    /**
+     * Returns the condition that blocks the next slot from starting; empty if no slot is left to start or all lanes are
+     * simply busy.
+     */
     private Optional<WaitCondition> nextSlot(Service service, Rollout rollout, List<SlotView> slots) {
         if (slots.stream().noneMatch(SlotView::toBegin)) {
             return Optional.empty();
@@ -148,7 +154,10 @@ public final class RolloutViews {
                 : Optional.empty();
     }
 
-    /** Remaining slots, so many at a time, each with its start, gate and delay; then the watch. */
+    /**
+     * Estimates the remaining time: batches of the remaining slots, each with its start time, min-healthy time and
+     * delay, followed by the final monitoring period.
+     */
     private OptionalLong estimateMillis(Rollout rollout, List<SlotView> slots) {
         if (!RolloutStates.underWay(rollout) || waitsForWord(rollout, slots.size())
                 || slots.stream().anyMatch(SlotView::stuck)) {
@@ -167,12 +176,15 @@ public final class RolloutViews {
         long delay = StateTime.millis(policy.getDelay());
         long lanes = Math.min(remaining, lanes(rollout, slots.size()));
         long rounds = (remaining + lanes - 1) / lanes;
-        // The watch is as long as the last delay at least, so that one is not added.
+        // The monitoring period is at least as long as the last delay, so that delay is not added.
         return OptionalLong.of(beforeNextMillis(rollout, slots) + rounds * (start.getAsLong() + minHealthy)
                 + (rounds - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
     }
 
-    /** What is left of the canary's time and of the delay while nothing is in work; they run together. */
+    /**
+     * Returns the remaining canary wait or, while no slot is in progress, the longer of that wait and the remaining
+     * delay, because both elapse concurrently.
+     */
     private long beforeNextMillis(Rollout rollout, List<SlotView> slots) {
         if (slots.stream().anyMatch(SlotView::inWork)) {
             return Stage.ahead(rollout, rollout.getPolicy(), slots.size())
@@ -190,7 +202,7 @@ public final class RolloutViews {
         return Math.max(delayLeft, rollout.getCanaryUntilClockMillis() - nowMillis);
     }
 
-    /** Whether it will wait for somebody's word, and nobody knows when that is given. */
+    /** True if the rollout will pause for a user's approval, which takes an unknown time. */
     private static boolean waitsForWord(Rollout rollout, int slots) {
         return Stage.ahead(rollout, rollout.getPolicy(), slots)
                 .stream()
@@ -201,7 +213,10 @@ public final class RolloutViews {
         return stage.cause() == PauseCause.PAUSE_CAUSE_CANARY && StateTime.millis(policy.getCanaryWait()) > 0;
     }
 
-    /** As long as the slots of this rollout took so far, else as tasks of the service took lately. */
+    /**
+     * Estimates the start time of a slot as the median of this rollout's slots so far, or else of the service's recent
+     * task starts.
+     */
     static OptionalLong startMillis(ClusterState state, Rollout rollout, long minHealthyMillis) {
         List<Long> taken = rollout.getSlotsList()
                 .stream()
@@ -217,7 +232,7 @@ public final class RolloutViews {
                 : OptionalLong.of(taken.get(taken.size() / 2));
     }
 
-    /** A stop-first turn includes the delay, unless all slots stop together. */
+    /** A stop-first replacement includes the shutdown delay, unless all slots stop together. */
     private static long shutdownDelayMillis(ClusterState state, Rollout rollout) {
         boolean stopsFirst = switch (rollout.getPolicy().getOrder()) {
             case START_FIRST, AUTO -> false;

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Where a trouble comes from: since when it is there, and of which other ones it is a consequence. */
+/** Traces a problem to its origin: when it began, and which other problems caused it. */
 final class RootCauses {
 
     private static final int MOST = 6;
@@ -34,7 +34,7 @@ final class RootCauses {
         this.managers = managers;
     }
 
-    /** Empty where the state does not remember. */
+    /** Returns the time at which the problem began; empty if the state does not record it. */
     Optional<Timestamp> since(Cause cause) {
         return switch (cause) {
             case Cause.Leaderless _ -> managers.leaderlessSince().map(RootCauses::timestamp);
@@ -61,7 +61,7 @@ final class RootCauses {
         };
     }
 
-    /** Of so many failures in a row that end with this one, the oldest that is kept. */
+    /** Returns the oldest retained task of the consecutive failures that end with the given task. */
     private Task firstOfRow(Task failed, int inARow) {
         return inARow < 2
                 ? failed
@@ -72,7 +72,7 @@ final class RootCauses {
         try {
             return OutageMessage.since(node).map(Instant::parse).map(RootCauses::timestamp);
         } catch (DateTimeParseException e) {
-            return Optional.empty(); // The message is an agent's.
+            return Optional.empty(); // The message came from an agent.
         }
     }
 
@@ -91,7 +91,7 @@ final class RootCauses {
             case Cause.Remains(var _, var tasks) -> closed(tasks.stream()
                     .filter(task -> EffectiveTaskState.lost(state, task))
                     .flatMap(task -> state.node(task.getNodeId()).stream()));
-            // A successor that waits for a node follows from the drain, not the other way round.
+            // An unschedulable successor is a consequence of the drain, not its cause, so only failing tasks count.
             case Cause.Draining(var _, var tasks) ->
                     tasks.stream().flatMap(task -> task.behind().stream()).flatMap(this::failing);
             default -> Stream.empty();

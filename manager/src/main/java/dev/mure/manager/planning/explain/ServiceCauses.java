@@ -19,10 +19,10 @@ import dev.mure.v1.Task;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds what is wrong with a service as a whole. */
+/** Finds the problems of a service as a whole. */
 final class ServiceCauses {
 
-    /** What a stop takes beside the grace of a task. */
+    /** Time allowed for stopping a task, in addition to its stop grace period. */
     private static final long TIMEOUT_MILLIS = 10_000;
 
     private final ClusterState state;

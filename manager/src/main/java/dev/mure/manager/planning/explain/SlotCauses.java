@@ -26,15 +26,15 @@ import java.util.SortedSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Finds why a slot does not run what it should. */
+/** Finds the reason why a slot does not run its desired task. */
 final class SlotCauses {
 
-    /** What takes longer is worth a word. */
+    /** A start that takes longer than this is reported. */
     private static final long TIMEOUT_MILLIS = 15_000;
-    /** After several restarts in a row a task that runs has to go on for so long until nobody speaks of them any more. */
+    /** Time that a task must run after several consecutive restarts before these are no longer reported. */
     private static final long STEADY_MILLIS = 30_000;
     private static final int LOOP = 2;
-    /** What nodes lack for good, in the order in which it is told: constraints are met there. */
+    /** The problems for permanent placement failures on nodes that meet the constraints, in reporting order. */
     private static final Map<PlacementFailure, ProblemKind> LASTING = new EnumMap<>(Map.of(
             PlacementFailure.PLATFORM, ProblemKind.PLATFORM_NOT_MET,
             PlacementFailure.OLDER_AGENT, ProblemKind.OLDER_AGENT,
@@ -47,9 +47,9 @@ final class SlotCauses {
     private final DataLocator data;
     private final RemovalFence fence;
     private final TaskProblem troubles;
-    /** Looks at all nodes, so it is made only if a task waits. */
+    /** Created lazily, only if a task is unschedulable, because it scans all nodes. */
     private final Supplier<Function<Task, List<RejectedNode>>> refusing;
-    /** Thousands may wait for the same. */
+    /** Caches the causes of unschedulable tasks, because thousands may wait for the same reason. */
     private final Map<String, Cause> waiting = new HashMap<>();
 
     SlotCauses(ClusterState state, long nowMillis) {
@@ -69,20 +69,20 @@ final class SlotCauses {
         };
     }
 
-    /** Empty if the slot is as wanted, or on its way there without trouble. */
+    /** Returns the slot's problem; empty if the slot has converged or is converging normally. */
     Optional<Cause> of(Slot slot) {
         List<Task> wanted = slot.wanted();
         if (wanted.isEmpty()) {
             return slot.last().filter(last -> !troubles.of(last).isEmpty()).map(Cause.GivenUp::new);
         }
         Task youngest = wanted.getLast();
-        // A successor that waits for its turn has no trouble of its own, but the task before it may have.
+        // A held-back successor may have no problem of its own while its predecessor has one.
         return of(youngest).or(() -> youngest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Optional.empty()
                 : of(wanted.getFirst()));
     }
 
-    /** Of a task that is wanted. */
+    /** Returns the problem of a task whose desired state is READY or RUNNING. */
     private Optional<Cause> of(Task task) {
         if (EffectiveTaskState.lost(state, task)) {
             return Optional.of(new Cause.NodeAway(task));
@@ -114,13 +114,13 @@ final class SlotCauses {
         return isSlow(task) ? Optional.of(new Cause.Slow(task)) : Optional.empty();
     }
 
-    /** Whether a task that runs may be just another turn of a crash loop. */
+    /** True if a running task may be just another iteration of a crash loop. */
     static boolean isUnsteady(Task task, long nowMillis) {
         return task.getRestart().getInARow() >= LOOP
                 && nowMillis - task.getStatus().getRunningClockMillis() < STEADY_MILLIS;
     }
 
-    /** What went wrong before the restart that this task is. */
+    /** Returns the terminated predecessor that this task is a restart of, if any. */
     static Optional<Task> failedBefore(ClusterState state, Task task) {
         return task.hasRestart()
                 ? state.task(task.getPredecessorId()).filter(before -> switch (before.getStatus().getState()) {
@@ -136,7 +136,10 @@ final class SlotCauses {
                 at > nowMillis ? at : 0);
     }
 
-    /** It could do something, and is at it for long. One that is prepared waits for its turn. */
+    /**
+     * True if the task could make progress but has stayed in its state for long. A prepared task that is held back is
+     * not slow.
+     */
     private boolean isSlow(Task task) {
         boolean prepares = TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY);
         boolean mayStart = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
@@ -163,7 +166,10 @@ final class SlotCauses {
                 .isEmpty();
     }
 
-    /** Of the many rules the one that is nearest to being met: on nodes that would do if they were empty and in use. */
+    /**
+     * Picks the placement failure that is closest to being resolved, preferring nodes that would fit if they were empty
+     * and active.
+     */
     private static ProblemKind trouble(List<RejectedNode> refusing) {
         List<RejectedNode> suitable = refusing.stream().filter(node -> node.lasting().isEmpty()).toList();
         if (suitable.isEmpty()) {

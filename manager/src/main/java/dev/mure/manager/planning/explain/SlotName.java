@@ -6,7 +6,10 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import java.util.Optional;
 
-/** How users call a slot: {@code web.2}; that of a global service by its node, {@code web.n1}. */
+/**
+ * Formats the user-facing name of a slot, such as {@code web.2}. A slot of a global service is named after its node,
+ * such as {@code web.n1}.
+ */
 public final class SlotName {
 
     private SlotName() {}

@@ -18,14 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How far one slot is in a rollout.
+ * The progress of one slot in a rollout.
  *
- * @param fresh the newest wanted task that runs what it should, ended ones left out
+ * @param newTask the newest task that is desired, matches the current spec and has not terminated
  */
 record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> fresh, boolean dirty,
         Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
 
-    /** Those of a service, by number. */
+    /** Returns the views of all slots of a service, sorted by number. */
     static List<SlotView> allOf(ClusterState state, Service service, Rollout rollout, long nowMillis) {
         CurrentSpec target = new CurrentSpec(state, service);
         Map<Integer, SlotProgress> progress = new HashMap<>();
@@ -49,7 +49,10 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
         return new SlotView(state, service, slot, fresh, dirty, progress, policy, nowMillis);
     }
 
-    /** It runs what it should and is good, at once or after a failure; or it has done what it should and ended. */
+    /**
+     * True if the slot runs the current spec and is healthy, on the first attempt or after a failure, or if its task is
+     * up to date and has terminated permanently.
+     */
     boolean done() {
         return !toMove() && (slot.wanted().isEmpty() || fresh.filter(this::good).isPresent());
     }
@@ -59,13 +62,13 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
         return TaskStates.running(task) && (seen || goodAt(task) <= nowMillis);
     }
 
-    /** State time at which its new task is good, if it goes on to run. */
+    /** Returns the state time at which the new task counts as healthy, provided that it keeps running. */
     long goodAt(Task task) {
         long started = progress.map(SlotProgress::getStartedClockMillis).orElse(0L);
         return Math.max(started, task.getStatus().getRunningClockMillis()) + MinHealthy.millis(state, policy, task);
     }
 
-    /** The rollout has not finished with it. */
+    /** True if the rollout has not finished with the slot. */
     boolean toMove() {
         return dirty || inWork();
     }
@@ -78,12 +81,12 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
         return begun(known) && known.getSettledClockMillis() == 0;
     }
 
-    /** It is to be replaced and has not been begun. */
+    /** True if the slot must be replaced and its replacement has not started. */
     boolean toBegin() {
         return dirty && progress.filter(SlotView::begun).isEmpty();
     }
 
-    /** State time at which the lane that it is done with is free. */
+    /** Returns the state time at which the lane of a settled slot becomes free. */
     Optional<Long> laneFreeAt() {
         return progress.filter(known -> begun(known) && known.getSettledClockMillis() > 0)
                 .map(known -> known.getSettledClockMillis() + StateTime.millis(policy.getDelay()));
@@ -93,7 +96,7 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
         return known.getStartedClockMillis() > 0;
     }
 
-    /** Its new task finds no place, and nobody can say when it will. */
+    /** True if the new task has no node, so that its start time is unpredictable. */
     boolean stuck() {
         return inWork() && fresh.filter(EffectiveTaskState::unassigned).isPresent();
     }

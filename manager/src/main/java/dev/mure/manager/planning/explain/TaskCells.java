@@ -18,10 +18,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** How tasks look at a glance. Nothing is green before it is good, and no failure is red after another task has taken over. */
+/**
+ * Maps tasks to the status cells of the overview. A task is not shown green before it is healthy, and a failure is not
+ * shown red after another task has taken over.
+ */
 public final class TaskCells {
 
-    /** @param inWork the slots that a rollout has begun and not seen good yet */
+    /**
+     * The desired state of a service.
+     *
+     * @param slotsInProgress the slots that a rollout has started and that are not healthy yet
+     */
     private record Wanted(CurrentSpec spec, Set<Integer> inWork) {}
 
     private final ClusterState state;
@@ -29,16 +36,16 @@ public final class TaskCells {
     private final Map<String, Optional<Wanted>> byService = new HashMap<>();
 
     /**
-     * Those of one moment.
+     * Creates the cells for one snapshot of the state.
      *
-     * @param nowMillis the state clock
+     * @param nowMillis the current state time
      */
     public TaskCells(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
     }
 
-    /** Of any task: unspecified unless it stands for its slot or still runs. */
+    /** Returns the cell of any task; unspecified unless the task represents its slot or is still running. */
     public Cell of(Task task) {
         boolean counts = EffectiveTaskState.runs(state, task) || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
                 .standing()
@@ -47,7 +54,7 @@ public final class TaskCells {
         return counts ? ofStanding(task) : Cell.CELL_UNSPECIFIED;
     }
 
-    /** Of one that is known to stand for its slot. */
+    /** Returns the cell of a task that is known to represent its slot. */
     public Cell ofStanding(Task task) {
         if (EffectiveTaskState.lost(state, task)) {
             return Cell.CELL_LOST;
@@ -69,7 +76,7 @@ public final class TaskCells {
         return EffectiveTaskState.unassigned(task) ? Cell.CELL_WAITING : Cell.CELL_STARTING;
     }
 
-    /** With the shortest history the task before is forgotten at once. */
+    /** A missing predecessor counts as a failure, because the minimum task history limit prunes it immediately. */
     private boolean followsFailure(Task task) {
         return task.hasRestart() && (SlotCauses.failedBefore(state, task).isPresent()
                 || state.task(task.getPredecessorId()).isEmpty());

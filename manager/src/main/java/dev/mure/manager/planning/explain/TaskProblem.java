@@ -29,15 +29,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Why a slot does not run, where the error of the task that stands for it does not say it all. One line each. */
+/** Explains in one line why a slot does not run, where the error of its representative task is not enough. */
 public final class TaskProblem {
 
-    /** With a task history limit of 1 the task before goes as soon as this one is there. */
+    /** With a task history limit of 1, the predecessor is pruned as soon as its replacement is created. */
     static final String FORGOTTEN = "why it ended is not known any more: the task history limit is 1";
 
     private final ClusterState state;
     private final RemovalFence fence;
-    /** Ids of nodes by service and revision. */
+    /** Caches the ids of avoided nodes, by service and revision. */
     private final Map<String, Set<String>> avoided = new HashMap<>();
 
     public TaskProblem(ClusterState state) {
@@ -45,7 +45,7 @@ public final class TaskProblem {
         this.fence = new RemovalFence(state);
     }
 
-    /** Empty if there is nothing to add to the task's own error. */
+    /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
     public String of(Task task) {
         if (TaskStates.wanted(task)) {
             return EffectiveTaskState.lost(state, task) ? "its node is down" : whyItWaits(task) + whyNobodyCalls(task);
@@ -67,13 +67,16 @@ public final class TaskProblem {
                 .contains(task.getNodeId());
     }
 
-    /** What there is to say of a task: the addition, or its own error. */
+    /** Returns the result of {@link #describe}, or the task's own error if that result is empty. */
     public String orError(Task task) {
         String trouble = of(task);
         return trouble.isEmpty() ? task.getStatus().getError() : trouble;
     }
 
-    /** Why a global service has no task at all; empty for others, which were asked for none. */
+    /**
+     * Explains why a global service has no tasks. Returns an empty string for other services, which have no tasks only
+     * if none were requested.
+     */
     public String withoutNodes(Service service) {
         if (!service.hasGlobal() || service.getRemoved()) {
             return "";
@@ -105,7 +108,7 @@ public final class TaskProblem {
         return Constraints.met(Placement.newBuilder().addAllConstraints(constraints).build(), node);
     }
 
-    /** What holds it; or how the task before ended, while this one waits for its restart. */
+    /** Describes what holds the task back or, while the task waits for its restart, how its predecessor terminated. */
     private String whyItWaits(Task task) {
         if (task.getStatus().getState() == TaskState.TASK_STATE_READY && ImportPhases.isHeld(state, task)) {
             return "starts when 'mure import' has stopped the task of Docker Swarm";
@@ -120,12 +123,15 @@ public final class TaskProblem {
                 : "";
     }
 
-    /** For example {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
+    /** Returns, for example, {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
     Optional<String> waitsForData(Task task) {
         return fence.blockerOf(task).map(blocker -> "waits for its data: " + fence.describe(blocker));
     }
 
-    /** It ran there before its service got published ports. */
+    /**
+     * Explains why a running task receives no traffic. This happens if the task was placed on an older agent before its
+     * service published the ports.
+     */
     private String whyNobodyCalls(Task task) {
         List<IngressPort> ports = state.service(task.getServiceId())
                 .map(service -> service.getEndpoint().getPortsList())
@@ -142,7 +148,7 @@ public final class TaskProblem {
                 : "";
     }
 
-    /** Whether a health check decides that it runs. */
+    /** True if the task's spec defines a health check, which must pass before the task counts as running. */
     boolean isChecked(Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .filter(revision -> revision.getTask().getContainer().getHealth().getTestCount() > 1)
@@ -153,7 +159,7 @@ public final class TaskProblem {
         return "crash loop: " + restarts + " restarts in a row";
     }
 
-    /** How a task ended by itself; empty if it did not. */
+    /** Describes how a task terminated on its own; empty if it did not. */
     static String end(Task task) {
         return switch (task.getStatus().getState()) {
             case TASK_STATE_COMPLETE -> "ended with exit code 0";
@@ -170,7 +176,7 @@ public final class TaskProblem {
             return end + "the restart condition is none";
         }
         if (!byItself || policy.getMaxAttempts() == 0) {
-            // What was given up stays so until an update.
+            // A slot that was not restarted stays down until the next update, even if the policy changes.
             return end + "its restart policy was another one when it ended";
         }
         boolean inWindow = StateTime.millis(policy.getWindow()) > 0;

@@ -6,7 +6,7 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Urgency;
 
-/** How much a trouble needs somebody. */
+/** Rates how urgently a problem needs an operator's attention. */
 final class Urgencies {
 
     private Urgencies() {}
@@ -39,7 +39,10 @@ final class Urgencies {
         };
     }
 
-    /** Nothing is broken yet where a new task only waits while the old one serves, or a global service does without one of its nodes. */
+    /**
+     * Rates a slot's problem. The urgency is lower if a new task merely waits while the old task serves, or if a global
+     * service lacks only one of its nodes, because nothing is broken yet.
+     */
     static Urgency of(ClusterState state, Slot slot, Cause cause) {
         return switch (cause) {
             case Cause.Unplaced _,Cause.DataAway _ when serves(state, slot) -> Urgency.URGENCY_WAITS;

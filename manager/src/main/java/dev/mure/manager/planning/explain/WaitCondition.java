@@ -5,30 +5,30 @@ import dev.mure.v1.RolloutWait;
 import dev.mure.v1.RolloutWait.Gate;
 
 /**
- * One thing that a rollout waits for.
+ * A condition that a rollout waits for.
  *
- * @param words what holds as long as it waits
- * @param untilMillis state time at which it ends; 0 if nobody knows
- * @param line the same for people who read it at once: with the time that is left
+ * @param description a description that stays valid for the whole wait
+ * @param untilMillis the state time at which the wait ends; 0 if unknown
+ * @param line the description for immediate display, including the remaining time
  */
 record WaitCondition(Gate gate, String words, long untilMillis, String line) {
 
-    /** Without a known end. */
+    /** Creates a condition without a known end. */
     WaitCondition(Gate gate, String words) {
         this(gate, words, 0, words);
     }
 
-    /** For example {@code monitor: 4s left}. */
+    /** Creates a condition with a known end, displayed as, for example, {@code monitor: 4s left}. */
     static WaitCondition until(Gate gate, String words, long untilMillis, long nowMillis) {
         return new WaitCondition(gate, words, untilMillis, words + ": " + TimeText.left(untilMillis - nowMillis) + " left");
     }
 
-    /** With more words at the end of its line. */
+    /** Returns a copy with a suffix appended to the display line. */
     WaitCondition and(String more) {
         return new WaitCondition(gate, words, untilMillis, line + more);
     }
 
-    /** As said of a slot. */
+    /** Returns a copy that is prefixed with a slot's name. */
     WaitCondition of(String slot) {
         return new WaitCondition(gate, slot + ' ' + words, untilMillis, slot + ' ' + line);
     }

@@ -15,11 +15,11 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
 
-/** What a slot waits for in a rollout. */
+/** Describes the condition that a slot waits for in a rollout. */
 final class WaitText {
 
     private static final long DEADLINE_NEAR_MILLIS = 60_000;
-    /** Fewer restarts in a row are an accident. */
+    /** Minimum number of consecutive restarts that is reported as a crash loop. */
     private static final int CRASH_LOOP = 2;
 
     private final ClusterState state;
@@ -34,7 +34,7 @@ final class WaitText {
         this.delays = new DelayedStops(state);
     }
 
-    /** Empty if it waits for nothing. */
+    /** Returns the slot's wait condition; empty if the slot is not waiting. */
     Optional<WaitCondition> of(SlotView slot) {
         Optional<WaitCondition> waiting = slot.inWork()
                 ? Optional.of(work(slot).and(deadline(slot)))

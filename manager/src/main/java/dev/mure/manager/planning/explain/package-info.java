@@ -1,6 +1,7 @@
 /**
- * Why something is not as wanted, and what to do about it: causes are found in the cluster's state as typed values, and worded in one place.
- * What {@code mure explain}, lists and the API say of troubles comes from here. Pure.
+ * Explains why objects are not in their desired state and what to do about it. Causes are derived from the cluster
+ * state as typed values and rendered as text in one place. All problem descriptions in {@code mure explain}, listings
+ * and the API come from here. Pure.
  */
 @NullMarked
 package dev.mure.manager.planning.explain;

@@ -15,21 +15,26 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * What would become of a service if nothing went wrong.
+ * The predicted course of a service update, assuming that nothing fails.
  *
- * @param waves the slots that would be replaced, in the order in which they are begun; those of a wave are in work together
- * @param peakExtraTasks most tasks that run beyond the number of slots at the same time
- * @param durationMillis time until the rollout completes, pauses between its stages not counted; empty if it does not complete, or
- *        if it was not followed to its end
- * @param blockers what keeps slots from being replaced, one line each
- * @param slotsLeftOut slots that would be replaced after those of the waves, if it was not followed to its end
- * @param slotsStaying slots that are not begun when it pauses after the steps that were asked for; the duration is until then
- * @param shutdownDelayMillis how long old tasks would keep serving; 0 if none would. The duration lasts until they have stopped
+ * @param waves the slots that would be replaced, in start order; the slots of one wave are in progress concurrently
+ * @param peakExtraTasks the maximum number of concurrently running tasks beyond the number of slots
+ * @param durationMillis the time until the rollout completes, excluding pauses between stages; empty if the rollout
+ *     does not complete or the simulation was cut short
+ * @param blockers the reasons why slots cannot be replaced, one line each
+ * @param slotsOmitted the number of slots that would be replaced after the listed waves, if the simulation was cut
+ *     short
+ * @param slotsAfterPause the number of slots not yet started when the rollout pauses after the requested steps; the
+ *     duration then ends at that pause
+ * @param shutdownDelayMillis the time for which old tasks would keep serving; 0 if none would. The duration lasts until
+ *     they have stopped
  */
 public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durationMillis, List<String> blockers,
         int slotsLeftOut, int slotsStaying, long shutdownDelayMillis) {
 
-    /** More decisions than that belong to a service so large that nobody reads the rest. */
+    /**
+     * Limits the simulation. A service that needs more steps is so large that the rest of the forecast would go unread.
+     */
     private static final int MAX_STEPS = 100_000;
 
     public Forecast {
@@ -38,9 +43,9 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
     }
 
     /**
-     * Slots that are in work at the same time.
+     * Slots that are in progress concurrently.
      *
-     * @param pause why the rollout pauses after it
+     * @param pause the pause that follows this wave
      */
     public record Wave(List<Move> moves, Pause pause) {
         public Wave {
@@ -48,7 +53,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         }
     }
 
-    /** Where a rollout stops by itself until somebody, or the time, has it go on. */
+    /** A planned pause of a rollout, which lasts until a user or a timer resumes the rollout. */
     public enum Pause {
         NONE, CANARY, STAGE, STEP
     }
@@ -56,18 +61,18 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
     /**
      * The replacement of one slot.
      *
-     * @param fromNodeId where its task is; empty if it has no node
-     * @param toNodeId where its new task would be; empty if it finds no node
+     * @param fromNodeId the node of the old task; empty if it has none
+     * @param toNodeId the node of the new task; empty if it would be unschedulable
      * @param order STOP_FIRST or START_FIRST
      */
     public record Move(int slot, String fromNodeId, String toNodeId, UpdateConfig.Order order) {}
 
     /**
-     * Runs the planners ahead until the service is at rest. Stages don't stop it.
+     * Runs the planners in virtual time until the service is idle. Pauses between stages are resumed automatically.
      *
-     * @param state where it begins
-     * @param update what is to be decided first
-     * @param mayGoOn asked before each step; when it says no, what comes after is left out
+     * @param state the initial state
+     * @param update the mutations to apply first
+     * @param mayContinue checked at each step; the simulation is cut short when it returns false
      */
     public static Forecast of(ClusterState state, String serviceId, List<Mutation> update, long nowMillis,
             BooleanSupplier mayGoOn) {
@@ -105,7 +110,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
                 cluster.delayed(wanted.getId()) ? ShutdownDelay.millis(wanted) : 0);
     }
 
-    /** Makes one step; returns false if the service is at rest, or if it turns back. */
+    /** Advances the simulation by one step. Returns false if the service is idle or is being rolled back. */
     private static boolean goOn(VirtualCluster cluster, Service wanted) {
         String serviceId = wanted.getId();
         if (!leadsTo(wanted, cluster.state())) {
@@ -121,7 +126,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         return (goesOn || cluster.busyWith(serviceId)) && cluster.step();
     }
 
-    /** Whether nothing went so wrong that the service is on its way back. */
+    /** True if the service still has the desired revision, so no failure has triggered a rollback. */
     private static boolean leadsTo(Service wanted, ClusterState state) {
         return state.service(wanted.getId())
                 .filter(service -> service.getRevision() == wanted.getRevision())

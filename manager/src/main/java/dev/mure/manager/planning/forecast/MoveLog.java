@@ -25,10 +25,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Notes, state by state, which slots a rollout begins, together with which others, and what waits for a node in vain. */
+/**
+ * Records, from each successive state, which slots a rollout starts, which of them are in progress together, and which
+ * tasks are unschedulable.
+ */
 final class MoveLog {
 
-    /** A wave while it is written: a slot that is begun when none of them is settled belongs to it. */
+    /**
+     * A wave that is still being recorded. A slot joins the wave if it starts before any of the wave's slots has
+     * settled.
+     */
     private static final class OpenWave {
         private final Map<Integer, UpdateConfig.Order> orders = new LinkedHashMap<>();
         private Pause pause = Pause.NONE;
@@ -44,9 +50,9 @@ final class MoveLog {
     private int peakExtraTasks;
 
     /**
-     * A log that is empty yet.
+     * Creates an empty log.
      *
-     * @param wanted the service with what its slots are to become
+     * @param desired the service with its target revision
      */
     MoveLog(ClusterState before, Service wanted) {
         this.wanted = wanted;
@@ -60,7 +66,7 @@ final class MoveLog {
         List<Slot> slots = Slot.existingOf(state, serviceId);
         noteMoves(state, new CurrentSpec(state, wanted), slots);
         noteWaiting(state);
-        // What was seen running on a node that is down counts for nothing, nor does a slot that is bound to it.
+        // Ignore tasks last seen running on a node that is down, and slots that are pinned to such a node.
         long running = state.tasksOfService(serviceId).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
         long places = slots.stream()
                 .filter(slot -> slot.standing().filter(task -> EffectiveTaskState.lost(state, task)).isEmpty())
@@ -88,7 +94,10 @@ final class MoveLog {
                 .count();
     }
 
-    /** A rollout also keeps slots that run what they should: those that it took over. */
+    /**
+     * True if the slot's old task is outdated. A rollout also tracks up-to-date slots that it took over from an earlier
+     * rollout.
+     */
     private boolean replaces(CurrentSpec target, int slot) {
         return oldTask(slot).filter(task -> !target.clean(task)).isPresent();
     }
@@ -124,7 +133,7 @@ final class MoveLog {
         return peakExtraTasks;
     }
 
-    /** Slots that are to be replaced and were not begun. */
+    /** Returns the number of slots that must be replaced and have not been started. */
     int notBegun() {
         return notBegun;
     }
@@ -151,7 +160,7 @@ final class MoveLog {
                 .reduce((older, newer) -> newer);
     }
 
-    /** The slots that waited for a node and did not come to run in the end, with what they waited for. */
+    /** Lists the slots that were unschedulable and are not running in the final state, each with its reason. */
     List<String> blockers(ClusterState end) {
         return waiting.entrySet()
                 .stream()

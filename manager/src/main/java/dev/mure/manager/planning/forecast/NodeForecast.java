@@ -16,14 +16,17 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * What would become of the tasks that have to leave a node, if nothing went wrong.
+ * The predicted outcome for the tasks that must leave a node, assuming that nothing fails.
  *
- * @param durationMillis time until the last one that can leave has, and its successor runs; empty if it was not followed to its end, or
- * if it depends on how long a job runs
+ * @param durationMillis the time until the last movable task has left and its successor is running; empty if the
+ *     simulation was cut short or the time depends on how long a job runs
  */
 public record NodeForecast(List<Departure> departures, OptionalLong durationMillis) {
 
-    /** Longer than anybody waits for a slot by default. Clocks of other things may tick for ever. */
+    /**
+     * The simulation stops after this much virtual time without progress, because unrelated timers may fire forever.
+     * Longer than any default timeout for a slot.
+     */
     private static final long STANDSTILL_MILLIS = 30 * 60_000;
 
     public NodeForecast {
@@ -31,10 +34,10 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
     }
 
     /**
-     * What becomes of one task.
+     * The outcome for one task.
      *
-     * @param toNodeId where its successor runs; empty unless it moves
-     * @param reason why it stays or is stranded; empty otherwise
+     * @param toNodeId the node of its successor; empty unless the task moves
+     * @param reason the reason why the task stays or is stranded; empty otherwise
      */
     public record Departure(Task task, Fate fate, String toNodeId, String reason) {
 
@@ -44,10 +47,11 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
     }
 
     /**
-     * Runs the planners ahead until these tasks have left, or nothing goes on any more.
+     * Runs the planners in virtual time until the tasks have left the node or progress stalls.
      *
-     * @param update what is to be decided first
-     * @param mayGoOn asked before each step; when it says no, the fate of those whose turn has not come stays open
+     * @param update the mutations to apply first
+     * @param mayContinue checked at each step; when it returns false, the outcome of tasks that have not been handled
+     *     yet stays unspecified
      */
     public static NodeForecast of(ClusterState state, String nodeId, List<Mutation> update, long nowMillis,
             BooleanSupplier mayGoOn) {
@@ -76,7 +80,10 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
                 : new NodeForecast(leaving.stream().map(task -> soFar(end, task)).toList(), OptionalLong.empty());
     }
 
-    /** On the way. A successor that has got its node will run there, for all goes well. */
+    /**
+     * Returns the outcome for a simulation that was cut short. A successor that has a node is assumed to run there,
+     * because nothing fails in a forecast.
+     */
     private static Departure soFar(ClusterState state, Task task) {
         Departure found = departure(state, task);
         List<Task> successors = successors(state, task);
@@ -89,7 +96,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
                         .orElseGet(() -> new Departure(task, Fate.FATE_UNSPECIFIED, "", ""));
     }
 
-    /** If it stayed as it is in that state. */
+    /** Returns the task's outcome, treating the given state as final. */
     private static Departure departure(ClusterState state, Task task) {
         if (Eviction.finishesFirst(state, task)) {
             return new Departure(task, Fate.FINISHES, "", "");

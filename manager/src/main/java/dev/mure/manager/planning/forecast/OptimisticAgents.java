@@ -24,12 +24,15 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * Agents with which everything goes well: what is to stop stops after its shutdown delay, and preparing and starting take half of a start
- * each. A node that is not ready does nothing.
+ * Simulates agents on which nothing fails. A task that is asked to stop does so after its shutdown delay; preparing and
+ * starting each take half of the service's start time. Tasks on nodes that are not ready make no progress.
  */
 final class OptimisticAgents {
 
-    /** Orders what falls together, so that the same state always gives the same forecast. */
+    /**
+     * A scheduled state change of a task. The sequence number breaks ties, so that the same state always yields the
+     * same forecast.
+     */
     private record Motion(long atMillis, long number, String taskId, String serviceId, TaskState to)
             implements
                 Comparable<Motion> {
@@ -46,12 +49,19 @@ final class OptimisticAgents {
     private final Set<String> delayedServices = new HashSet<>();
     private long motions;
 
-    /** @param startMillis how long a start takes, by the id of the service */
+    /**
+     * Creates the agents.
+     *
+     * @param startMillis the time that a task takes to start, by service id
+     */
     OptimisticAgents(ToLongFunction<String> startMillis) {
         this.startMillis = startMillis;
     }
 
-    /** Looks at tasks whose orders or states changed, and at what waits beside them in their slots. */
+    /**
+     * Schedules transitions for tasks whose desired or observed state changed, and for the other tasks of their slots,
+     * which may be waiting for them.
+     */
     void look(ClusterState state, Collection<String> taskIds, long nowMillis) {
         DelayedStops delays = new DelayedStops(state);
         for (String id : taskIds) {
@@ -61,7 +71,7 @@ final class OptimisticAgents {
         }
     }
 
-    /** Looks at everything that is there. */
+    /** Schedules transitions for all tasks. */
     void lookAtAll(ClusterState state, long nowMillis) {
         DelayedStops delays = new DelayedStops(state);
         state.tasks().forEach(task -> consider(state, delays, task, nowMillis));
@@ -115,23 +125,23 @@ final class OptimisticAgents {
                 .isPresent();
     }
 
-    /** When the next of them has something to tell; empty if they all have come to rest. */
+    /** Returns the time of the next transition; empty if all agents are idle. */
     OptionalLong nextMillis() {
         dropSuperseded();
         return queue.isEmpty() ? OptionalLong.empty() : OptionalLong.of(queue.element().atMillis());
     }
 
-    /** Whether a task of the service is on its way to another state. */
+    /** True if a task of the service has a pending transition. */
     boolean busyWith(String serviceId) {
         return underWay.values().stream().anyMatch(motion -> motion.serviceId().equals(serviceId));
     }
 
-    /** Whether a task of the service has waited for its shutdown delay so far. */
+    /** True if a task of the service has had to wait for its shutdown delay. */
     boolean delayed(String serviceId) {
         return delayedServices.contains(serviceId);
     }
 
-    /** What they tell now. */
+    /** Removes the transitions that are due and returns them as status reports. */
     List<Mutation> observations(ClusterState state, long nowMillis) {
         List<Mutation> news = new ArrayList<>();
         while (nextMillis().isPresent() && queue.element().atMillis() <= nowMillis) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** How long tasks of a service took to start lately: the measure of how long the next ones will take. For display only. */
+/** Measures how long a service's tasks recently took to start, as an estimate for the next starts. For display only. */
 public final class RecentStarts {
 
     private static final int MEASURED = 10;
@@ -18,8 +18,9 @@ public final class RecentStarts {
     private RecentStarts() {}
 
     /**
-     * The median over the youngest running tasks, in milliseconds; empty if none can be measured. A start counts from the moment the
-     * task was made, or from the end of the task that it waited for. Restarts are left out, for they wait by intention.
+     * Returns the median start time of the newest running tasks, in milliseconds; empty if there are no samples. A
+     * start is measured from the task's creation, or from the termination of the predecessor that it waited for.
+     * Restarts are excluded, because they are delayed on purpose.
      */
     public static OptionalLong medianMillis(ClusterState state, String serviceId) {
         List<Long> starts = state.tasksOfService(serviceId)

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** A copy of the cluster that lives in virtual time: the leader's planners decide, and optimistic agents obey. */
+/** Simulates a copy of the cluster in virtual time, with the leader's real planners and {@link OptimisticAgents}. */
 final class VirtualCluster {
 
     private final PlanningRound planning;
@@ -55,7 +55,10 @@ final class VirtualCluster {
         return agents.delayed(serviceId);
     }
 
-    /** Everything that is there goes on from where it is, and the service and its tasks are looked at as a new leader does. */
+    /**
+     * Starts the simulation for a service: all tasks continue from their current state, the mutations are applied, and
+     * the service and its tasks are reconciled as a new leader would do.
+     */
     void begin(String serviceId, List<Mutation> mutations) {
         agents.lookAtAll(state, nowMillis);
         List<TimerKey> subjects = new ArrayList<>(List.of(TimerKey.service(serviceId)));
@@ -63,18 +66,18 @@ final class VirtualCluster {
         plan(apply(mutations).plus(Changes.due(subjects)));
     }
 
-    /** The same for a node and the tasks on it. */
+    /** Like {@link #startForService}, but reconciles a node and its tasks. */
     void beginAt(String nodeId, List<Mutation> mutations) {
         agents.lookAtAll(state, nowMillis);
         plan(apply(mutations).plus(Changes.due(List.of(TimerKey.node(nodeId)))));
     }
 
-    /** Somebody decides something. */
+    /** Applies a user's decision and runs the planners on the result. */
     void commit(List<Mutation> mutations) {
         plan(apply(mutations));
     }
 
-    /** Goes on to the next moment at which something happens. Returns false if nothing ever does. */
+    /** Advances virtual time to the next event. Returns false if no event is pending. */
     boolean step() {
         OptionalLong news = agents.nextMillis();
         if (news.isEmpty() && appointments.isEmpty()) {
@@ -104,7 +107,7 @@ final class VirtualCluster {
         plan.wakeups()
                 .at()
                 .forEach((subject, at) -> appointments.computeIfAbsent(at, time -> new ArrayList<>()).add(subject));
-        // The planners have seen what their own plan changes; the agents have not.
+        // The planners have already seen the effects of their own plan, but the agents have not.
         var _ = apply(plan.mutations());
     }
 

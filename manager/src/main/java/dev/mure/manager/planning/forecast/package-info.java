@@ -1,8 +1,9 @@
 /**
- * What an update would do, before anybody decides on it: the planners themselves run ahead in virtual time, against agents that do
- * everything at once and well. Also how long tasks took to start, as the measure of what is still to come. Pure.
+ * Predicts the effect of an update before it is committed, by running the real planners in virtual time against
+ * simulated agents that react immediately and never fail. Also measures recent task start times, on which the estimates
+ * are based. Pure.
  *
- * <p>Knows the planners and the store; {@code api} asks.
+ * <p>Depends on the planners and the store; called by {@code api}.
  */
 @NullMarked
 package dev.mure.manager.planning.forecast;

@@ -13,17 +13,17 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The ranges of addresses that a cluster uses, and what is free beside them. */
+/** Tracks the address ranges that are in use in a cluster, and finds free ranges. */
 public final class AllocatedRanges {
 
     /**
-     * A range and who has it.
+     * A range that is in use.
      *
-     * @param words for people, for example {@code 10.80.4.0/22 (eth0) on h2}
+     * @param description the human-readable range and owner, for example {@code 10.80.4.0/22 (eth0) on h2}
      */
     public record Taken(AddressRange range, String words) {}
 
-    /** Whole companies use the addresses that begin with 10, so there are others for them. */
+    /** The pools to allocate from, in order. Some companies use all of 10.0.0.0/8, so there are fallbacks. */
     private static final List<AddressRange> POOLS =
             Stream.of("10.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16").map(AllocatedRanges::range).toList();
     private static final int NETWORK_PREFIX = 18;
@@ -53,7 +53,10 @@ public final class AllocatedRanges {
         return new AllocatedRanges(taken);
     }
 
-    /** Those that a node's machine reaches by itself. A way to everywhere is none: all that is nearer goes before it. */
+    /**
+     * Returns the ranges to which a node's host has its own routes. A default route does not count, because every more
+     * specific route takes precedence over it.
+     */
     static List<Taken> ofMachine(Node node) {
         List<Taken> taken = new ArrayList<>();
         for (MachineRange range : node.getDescription().getNetworks().getRangesList()) {
@@ -65,22 +68,25 @@ public final class AllocatedRanges {
         return taken;
     }
 
-    /** The same, with one more. */
+    /** Returns a copy with one more allocated range. */
     public AllocatedRanges and(AddressRange range, String words) {
         return new AllocatedRanges(Stream.concat(Stream.of(new Taken(range, words)), taken.stream()).toList());
     }
 
-    /** Who has addresses of that range. */
+    /** Returns an allocation that overlaps the range, if any. */
     public Optional<Taken> overlapping(AddressRange range) {
         return taken.stream().filter(one -> one.range().overlaps(range)).findFirst();
     }
 
-    /** The first free range for a network. */
+    /** Returns the first free range for a network. */
     public Optional<AddressRange> freeForNetwork() {
         return free(NETWORK_PREFIX).findFirst();
     }
 
-    /** The first free large range for an attachable network; empty if the last ones are left for smaller networks. */
+    /**
+     * Returns the first free large range for an attachable network; empty if only those reserved for smaller networks
+     * remain.
+     */
     public Optional<AddressRange> freeForAttachable() {
         List<AddressRange> free = free(SubnetLayout.ATTACHABLE_PREFIX).limit(RESERVED_LARGE_RANGES + 1).toList();
         return free.size() > RESERVED_LARGE_RANGES ? Optional.of(free.getFirst()) : Optional.empty();
@@ -90,7 +96,10 @@ public final class AllocatedRanges {
         return POOLS.stream().flatMap(pool -> parts(pool, prefix, false)).filter(this::isFree);
     }
 
-    /** The last free range for the mesh, so that networks stay side by side. */
+    /**
+     * Returns a free range for the mesh, searching from the end of each pool so that the ranges of networks stay
+     * contiguous.
+     */
     public Optional<AddressRange> freeForMesh() {
         return POOLS.stream().flatMap(pool -> parts(pool, MESH_PREFIX, true)).filter(this::isFree).findFirst();
     }

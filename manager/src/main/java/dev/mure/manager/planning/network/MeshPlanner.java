@@ -13,12 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Gives each node that can take part in networks its number, the lowest that is free: networks may have parts for a few nodes only. A node
- * keeps it until it is removed, whatever becomes of its agent, for its containers have addresses by it.
+ * Assigns a mesh number to each node that can participate in overlay networks. The lowest free number is used, because
+ * a network may have subnets for only a few nodes. A node keeps its number until it is removed, regardless of its
+ * agent's state, because its containers' addresses derive from the number.
  */
 public final class MeshPlanner implements Planner {
 
-    /** The first address is none, the last two are the second name server's and that of all. */
+    /**
+     * Mesh addresses that no node gets: the network address, the secondary DNS server's address and the broadcast
+     * address.
+     */
     private static final int NOT_FOR_NODES = 3;
 
     @Override

@@ -10,12 +10,12 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
 import java.util.Comparator;
 
-/** The networks and who takes part in them, as every node has to know it. */
+/** Builds the description of the overlay networks and their member nodes that every agent receives. */
 public final class MeshView {
 
     private MeshView() {}
 
-    /** Nodes that are down are in it: their containers may run on, and their agents come back. */
+    /** Includes nodes that are down, because their containers may still be running and their agents may return. */
     public static Mesh of(ClusterState state) {
         Mesh.Builder mesh = Mesh.newBuilder().setSubnet(state.cluster().map(Cluster::getMeshSubnet).orElse(""));
         for (NamedObject network : state.objects(KindCase.NETWORK)) {

@@ -10,7 +10,7 @@ import dev.mure.v1.Network;
 import dev.mure.v1.NetworkLayout;
 import java.util.Optional;
 
-/** Stored layouts of networks, which older managers and agents do not understand. */
+/** Handles stored subnet layouts of networks, which older managers and agents do not support. */
 public final class NetworkLayouts {
 
     /** The feature level of stored layouts. */
@@ -19,7 +19,7 @@ public final class NetworkLayouts {
 
     private NetworkLayouts() {}
 
-    /** Empty if the network has no range. */
+    /** Returns the network's subnet layout; empty if the network has no range. */
     public static Optional<SubnetLayout> parts(Network network) {
         NetworkLayout layout = network.getLayout();
         return SubnetLayout.of(network.getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());

@@ -12,7 +12,10 @@ public final class NodeContainers {
 
     private NodeContainers() {}
 
-    /** Empty if the state has them, or if storing them would raise the cluster's level, which no user asked for. */
+    /**
+     * Returns the mutation that stores the containers; empty if they are unchanged, or if storing them would raise the
+     * cluster's feature level without a user's request.
+     */
     public static Optional<Mutation> update(ClusterState state, String nodeId, AttachedContainers containers) {
         return state.node(nodeId)
                 .filter(node -> !node.getContainers().equals(containers))

@@ -21,8 +21,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Gives services an address of their own in each network that their spec or a task of theirs is in. Where none is left, the name of the
- * service leads to its tasks.
+ * Assigns each service a virtual IP in every network that its spec or one of its tasks uses. If a network has no
+ * virtual IP left, the service's name resolves to its tasks instead.
  */
 public final class VirtualIpPlanner implements Planner {
 
@@ -30,7 +30,7 @@ public final class VirtualIpPlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Draft plan = new Plan.Draft();
         Set<NetworkAddress> given = new HashSet<>();
-        // One that came or went may have given up what others wait for.
+        // A changed or removed service may have released an address that other services are waiting for.
         Collection<Service> services =
                 changed.services().isEmpty() ? changed.concernedServicesIn(state) : state.services();
         for (Service service : services) {
@@ -46,7 +46,10 @@ public final class VirtualIpPlanner implements Planner {
         return plan.build();
     }
 
-    /** Whether it has those of its spec and no others: then changes of its tasks mean nothing, and there may be thousands of tasks. */
+    /**
+     * True if the service has virtual IPs in exactly the networks of its spec. Changes of its tasks, which may number
+     * thousands, can then be ignored.
+     */
     private static boolean isSettled(ClusterState state, Service service) {
         List<String> wanted = isWithout(service)
                 ? List.of()
@@ -79,7 +82,10 @@ public final class VirtualIpPlanner implements Planner {
         return addresses;
     }
 
-    /** Where the search begins depends on the service, so that the address of one that was removed is not the next one's at once. */
+    /**
+     * Allocates a free virtual IP. The search starts at an offset derived from the service id, so that the address of a
+     * removed service is not reused immediately.
+     */
     private static Optional<NetworkAddress> free(ClusterState state, String network, Service service,
             Set<NetworkAddress> given) {
         Optional<SubnetLayout> parts = TaskNetworks.find(state, network)

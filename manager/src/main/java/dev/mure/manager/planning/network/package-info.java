@@ -1,7 +1,9 @@
 /**
- * The addresses of networks: which ranges are free, which number a node has in the mesh, which address a task and a service get. Pure.
+ * Address management for overlay networks: free ranges, the mesh numbers of nodes, and the addresses of tasks and
+ * services. Pure.
  *
- * <p>Neighbours: the {@code scheduler} gives tasks their addresses with their node; {@code traffic} tells agents who is where.
+ * <p>Related packages: {@code scheduler} assigns a task's addresses together with its node; {@code traffic} builds the
+ * routes that are sent to agents.
  */
 @NullMarked
 package dev.mure.manager.planning.network;

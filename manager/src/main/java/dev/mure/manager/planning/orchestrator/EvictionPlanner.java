@@ -32,10 +32,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Moves tasks off nodes that are drained or no longer meet their constraints: a few at a time, the new task prepared elsewhere
- * before the old one is told to stop, in the order that the service's update config says and within its disruption budget (unlike SwarmKit). The spec stays: only a rollout changes that, and what a rollout is about to move anyway is
- * left to it. What was only prepared on such a node, for an update or for the next restart, is prepared elsewhere at once: it costs
- * no service.
+ * Moves tasks off nodes that are drained or no longer meet the tasks' constraints. Unlike SwarmKit, it moves a few
+ * tasks at a time, prepares the new task elsewhere before the old one is asked to stop, follows the order in the
+ * service's update config, and respects the disruption budget.
+ *
+ * <p>An eviction never changes a task's spec; only a rollout does, and slots that a rollout is about to replace are
+ * left to that rollout. A task that is only prepared on such a node, for an update or a restart, is prepared elsewhere
+ * immediately, because that causes no disruption.
  */
 final class EvictionPlanner implements Planner {
 
@@ -60,8 +63,9 @@ final class EvictionPlanner implements Planner {
     }
 
     /**
-     * The services with a task that has to leave a changed node, or with a successor that may not be needed any more. In a large cluster nodes change
-     * all the time, and most of that is no reason to look at all slots of their services.
+     * Returns the services that have a task that must leave a changed node, or a successor that may no longer be
+     * needed. In a large cluster nodes change constantly, and most changes do not justify scanning all slots of their
+     * services.
      */
     private static Set<String> unsettledByNodes(ClusterState state, Changes changed) {
         if (changed.nodes().isEmpty()) {
@@ -75,7 +79,7 @@ final class EvictionPlanner implements Planner {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether there may be nodes that it can't run on. */
+    /** True if some nodes may be unsuitable for the service, because it has constraints or uses newer features. */
     private static boolean isChoosy(ClusterState state, Service service) {
         return state.revisionsOf(service.getId())
                 .stream()
@@ -84,7 +88,7 @@ final class EvictionPlanner implements Planner {
                         || !NewFields.in(spec).equals(NewFields.NONE));
     }
 
-    /** The evictions of one service. */
+    /** Plans the evictions of one service. */
     private final class Evictions {
         private final ClusterState state;
         private final Service service;
@@ -109,7 +113,7 @@ final class EvictionPlanner implements Planner {
         void go() {
             List<Slot> slots = Slot.existingOf(state, service.getId());
             if (slots.stream().filter(this::prepareElsewhere).count() > 0) {
-                // The slots have changed: they are looked at again in the next pass.
+                // The slots have changed, so they are re-evaluated in the next pass.
                 return;
             }
             slots.forEach(this::takeBackIfPointless);
@@ -138,7 +142,10 @@ final class EvictionPlanner implements Planner {
             }
         }
 
-        /** What a rollout moves anyway is left to it, but for a move that only has to be ended. */
+        /**
+         * True if the slot's task must be evicted. A slot that a rollout replaces anyway is left to the rollout, unless
+         * the eviction's successor is already running.
+         */
         private boolean due(Slot slot) {
             return serving(slot).filter(task -> Eviction.due(state, task))
                     .filter(task -> !rolling || current.clean(task)
@@ -146,12 +153,12 @@ final class EvictionPlanner implements Planner {
                     .isPresent();
         }
 
-        /** Nothing but the old task is on its way in the slot. */
+        /** True if the old task is the only task that holds the slot. */
         private boolean alone(Slot slot) {
             return slot.wanted().stream().filter(task -> EffectiveTaskState.holds(state, task)).count() == 1;
         }
 
-        /** The older of the tasks that were told to run: the other one is on its way to replace it. */
+        /** Returns the oldest serving task. A newer one, if any, is its replacement. */
         private Optional<Task> serving(Slot slot) {
             return slot.wanted().stream().filter(task -> EffectiveTaskState.serves(state, task)).findFirst();
         }
@@ -167,12 +174,18 @@ final class EvictionPlanner implements Planner {
             return task.getRevision() == old.getRevision() || (current.clean(old) && current.clean(task));
         }
 
-        /** A task that is clean by another revision is moved to where the current one wants it. */
+        /**
+         * A task that matches the current spec under an older revision is replaced with the current revision, so that
+         * the current placement applies.
+         */
         private long revisionFor(Task old) {
             return current.clean(old) ? current.revision() : old.getRevision();
         }
 
-        /** The new one runs, or is prepared and may take the old one's turn. Nothing else of the slot may be stopping. */
+        /**
+         * True if the old task may be stopped: the successor is running, or it is prepared, no other task of the slot
+         * is stopping, and the disruption budget allows the stop.
+         */
         private boolean mayStop(Slot slot, Task old, Task successor, int left) {
             if (successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
                 return TaskStates.running(successor);
@@ -182,7 +195,10 @@ final class EvictionPlanner implements Planner {
                     && fence.blockerOf(successor).isEmpty() && (left > 0 || !TaskStates.running(old));
         }
 
-        /** Its data is on the node that is to be emptied: it can be prepared only when that is taken into use again. */
+        /**
+         * True if the successor's data is on the drained node, so that the successor cannot be prepared until the node
+         * is reactivated.
+         */
         private boolean waitsForNode(Task successor, Task old) {
             return EffectiveTaskState.unassigned(successor) && data.of(successor).isOnly(old.getNodeId()) && state
                     .node(old.getNodeId())
@@ -190,7 +206,10 @@ final class EvictionPlanner implements Planner {
                     .isPresent();
         }
 
-        /** One that failed before is tried again later each time, by the delays of the restart policy. */
+        /**
+         * Creates the successor and returns true, unless the slot has to wait. A failed successor is retried with the
+         * backoff of the restart policy.
+         */
         private boolean begin(Slot slot, Task old) {
             Optional<Task> failed = slot.tasks()
                     .stream()
@@ -210,7 +229,7 @@ final class EvictionPlanner implements Planner {
             if (mayRunBeside && !slot.nothingStops(state)) {
                 return false;
             }
-            // Changes with nodes that have nothing to do with the service, so it is asked last.
+            // Checked last, because the result also changes with nodes that are unrelated to the service.
             boolean beside = mayRunBeside && isRoomBeside(old);
             Task.Builder next = NewTask.heldBack(ids, slot.id(), revisionFor(old), Optional.of(old));
             if (inARow > 0) {
@@ -223,7 +242,7 @@ final class EvictionPlanner implements Planner {
             return true;
         }
 
-        /** Whether the service's order lets a new task run beside the old one, at least where there is room. */
+        /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */
         private boolean overlaps() {
             return switch (service.getUpdate().getOrder()) {
                 case START_FIRST -> true;
@@ -234,7 +253,10 @@ final class EvictionPlanner implements Planner {
             };
         }
 
-        /** Start-first waits for room if it must; AUTO stops the old task instead. */
+        /**
+         * True if the new task should start first. START_FIRST waits for capacity if necessary; AUTO falls back to
+         * stopping the old task first.
+         */
         private boolean isRoomBeside(Task old) {
             return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
                     || state.revision(service.getId(), revisionFor(old))
@@ -255,7 +277,10 @@ final class EvictionPlanner implements Planner {
             return moved;
         }
 
-        /** The node is taken into use again before the move was made, or is back before another task was let start. */
+        /**
+         * Cancels a successor that is no longer needed, because the node was reactivated before the move finished, or
+         * came back before the successor was started.
+         */
         private void takeBackIfPointless(Slot slot) {
             Optional<Task> old = serving(slot);
             if (old.isPresent() && !Eviction.due(state, old.get())) {

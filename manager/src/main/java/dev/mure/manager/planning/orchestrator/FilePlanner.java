@@ -14,7 +14,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Forgets older versions of secrets and configs that no kept revision refers to any more, and no stack may go back to. */
+/**
+ * Prunes superseded versions of secrets and configs that no retained revision refers to and that no stack rollback
+ * could need.
+ */
 final class FilePlanner implements Planner {
 
     @Override

@@ -29,9 +29,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Keeps one slot of a global service on each node that may have it. A slot belongs to its node; it is only
- * made and removed here, what runs in it is the business of rollout and restart, so a node event never moves a task past the limits
- * of an update. Where a node is down its slot stays: nothing could take its place. So does that of a job that has started.
+ * Maintains one slot of a global service on each eligible node. A slot is pinned to its node. This planner only creates
+ * and removes slots; the rollout and restart planners decide which task runs in them, so a node event never bypasses
+ * the limits of an update.
+ *
+ * <p>The slot of a node that is down is kept, because it cannot be replaced elsewhere. So is the slot of a job that has
+ * started.
  */
 public final class GlobalPlanner implements Planner {
 
@@ -54,7 +57,10 @@ public final class GlobalPlanner implements Planner {
         return plan.build();
     }
 
-    /** A job's slot on a drained node may have to go when its task ends. */
+    /**
+     * Includes jobs whose tasks changed, because a job's slot on a drained node may have to be removed when its task
+     * terminates.
+     */
     private static Collection<Service> toLookAt(ClusterState state, Changes changed) {
         return changed.nodes().isEmpty()
                 ? changed.concernedServicesIn(state).stream()
@@ -104,7 +110,10 @@ public final class GlobalPlanner implements Planner {
         }
     }
 
-    /** The node was to be emptied until now, say: the next task waits for the end of this one. */
+    /**
+     * Returns the service's task that is still stopping on the node, for example after a drain was reverted. The next
+     * task must wait for it to terminate.
+     */
     private static Optional<Task> leaving(ClusterState state, Service service, Node node) {
         return state.tasksOnNode(node.getId())
                 .stream()
@@ -113,7 +122,10 @@ public final class GlobalPlanner implements Planner {
                 .reduce((older, newer) -> newer);
     }
 
-    /** A job that has started on a node finishes there, and its slot then records that it is not to run there again in this run. */
+    /**
+     * True if the slot must be kept for a job. A job that has started on a node finishes there, and its slot then
+     * prevents it from running there again in the same run.
+     */
     private static boolean staysForJob(ClusterState state, Service service, Slot slot) {
         if (!service.hasJob()) {
             return false;
@@ -125,7 +137,7 @@ public final class GlobalPlanner implements Planner {
                         && (TaskStates.ended(task) || state.node(task.getNodeId()).isPresent()));
     }
 
-    /** Whether it gets a slot anywhere. */
+    /** True if at least one node is eligible for a slot of the service. */
     public static boolean hasNodes(ClusterState state, Service service) {
         return state.currentRevision(service)
                 .filter(revision -> state.nodes().stream().anyMatch(node -> mayGet(revision, node))).isPresent();

@@ -25,8 +25,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Runs jobs: each of their slots once per run ({@link CurrentSpec#inRun}), and no more at a time than is asked for. Tasks of an earlier run are stopped
- * first. What failed or was lost is the business of the restart policy, as with any service, and keeps its place meanwhile.
+ * Runs each slot of a job once per run ({@link CurrentSpec#inRun}), up to the job's maximum concurrency. Tasks of an
+ * earlier run are stopped first. As with any service, the restart policy handles failed and lost tasks; their slots
+ * keep counting toward the concurrency meanwhile.
  */
 final class JobPlanner implements Planner {
 
@@ -91,7 +92,7 @@ final class JobPlanner implements Planner {
                         && EffectiveTaskState.accomplished(state, task));
     }
 
-    /** Of a run that was taken for lost, or was to move, and has got done after all. */
+    /** Cancels the retries of a slot whose task was presumed lost or was to be moved, but completed after all. */
     private static void endRepeats(Slot slot, Plan.Draft plan) {
         for (Task task : slot.wanted()) {
             if (task.getDesired().getState() == TaskState.TASK_STATE_READY) {
@@ -102,7 +103,10 @@ final class JobPlanner implements Planner {
         }
     }
 
-    /** After a change of the placement, replaces the tasks that can't have started by one that follows the new placement. */
+    /**
+     * After a placement change, replaces the tasks that cannot have started with one task that follows the new
+     * placement.
+     */
     private void placeAgain(ClusterState state, Slot slot, CurrentSpec current, Plan.Draft plan) {
         List<Task> outdated = slot.wanted().stream()
                 .filter(task -> task.getRevision() != current.revision() && current.inRun(task)
@@ -111,7 +115,7 @@ final class JobPlanner implements Planner {
         if (outdated.isEmpty()) {
             return;
         }
-        // A plan that was cut may have created it already.
+        // A partially applied plan may already have created the replacement.
         if (slot.wanted().stream()
                 .noneMatch(task -> task.getRevision() == current.revision() && EffectiveTaskState.holds(state, task))) {
             plan.create(NewTask.inPlaceOf(ids, outdated.getLast(), current.revision()).build());
@@ -123,7 +127,10 @@ final class JobPlanner implements Planner {
         return slot.tasks().stream().anyMatch(current::inRun);
     }
 
-    /** What has done its work counts, however few are wanted now: the others go first. */
+    /**
+     * Returns the slots to remove when the job is scaled down. Finished slots are removed last, so that their work
+     * still counts.
+     */
     private static List<Slot> surplus(List<Slot> slots, Service service, CurrentSpec current) {
         int surplus = slots.size() - service.getReplicated().getReplicas();
         return surplus <= 0
@@ -135,7 +142,7 @@ final class JobPlanner implements Planner {
                         .toList();
     }
 
-    /** The first tasks of slots that are not there yet. */
+    /** Builds the first tasks of slots that do not exist yet. */
     private List<Task> first(ClusterState state, Service service, List<Slot> slots, int most) {
         List<Task> tasks = new ArrayList<>();
         Set<Integer> taken = slots.stream().map(Slot::number).collect(Collectors.toSet());

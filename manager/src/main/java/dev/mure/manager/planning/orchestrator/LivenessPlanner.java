@@ -14,16 +14,21 @@ import dev.mure.v1.Session;
 import java.time.Instant;
 
 /**
- * Declares a node down when its agent's session has been lost for the cluster's grace time, and ready while a session is held. The loss is
- * a fact in the state with its state time: a new leader declares nothing lost just because it is new. It gives the whole grace to those
- * that were lost before it led, for an agent can't come back while nobody leads. After a restore from a backup the agents that were
- * attached before are waited for much longer. An agent whose machine ended the session, and did not just fall silent, has three times the
- * grace.
+ * Marks a node ready while its agent holds a session, and down once the session has been lost for the cluster's grace
+ * period.
+ *
+ * <p>The loss and its state time are recorded in the state, so a leader change alone never marks a node down. A new
+ * leader grants the full grace period to sessions that were lost before its term, because agents cannot reconnect
+ * without a leader. After a restore from a backup, previously connected agents get much longer. If the agent's host
+ * closed the session instead of just going silent, the grace period is tripled.
  */
 final class LivenessPlanner implements Planner {
 
     private static final long DEFAULT_GRACE_MILLIS = 5_000;
-    /** So many times the grace has an agent that starts again: its containers run on, and moving them would do what it avoids. */
+    /**
+     * Multiplies the grace period for an agent that is restarting. Its containers keep running, and moving them would
+     * cause the very disruption that this avoids.
+     */
     private static final long RESTART = 3;
 
     @Override
@@ -55,7 +60,10 @@ final class LivenessPlanner implements Planner {
         }
     }
 
-    /** A silence is noticed only after several heartbeats were missed. The last of those periods counts against the grace. */
+    /**
+     * Returns the start of the grace period. A silent agent is detected only after several missed heartbeats, and the
+     * last heartbeat period counts toward the grace period.
+     */
     private static long missedSinceMillis(ClusterState state, Session session) {
         long period = state.cluster().map(cluster -> StateTime.millis(cluster.getHeartbeatPeriod())).orElse(0L);
         return session.getLostClockMillis() - (session.getEndedByAgent() ? 0 : period);
@@ -70,7 +78,10 @@ final class LivenessPlanner implements Planner {
         return state.cluster().map(Cluster::getLeaderSinceClockMillis).orElse(0L);
     }
 
-    /** After a restore, an agent of a former manager has to find one of the new ones first; it takes as long as its operator does. */
+    /**
+     * Returns the extended deadline after a restore. An agent of a former manager must first find one of the new
+     * managers, which depends on its operator.
+     */
     private static long awaitedUntilMillis(ClusterState state, Session session) {
         boolean attachedBefore = state.node(session.getManagerId()).filter(Node::hasManager).isEmpty();
         return attachedBefore ? state.cluster().map(Cluster::getAgentsAwaitedUntilClockMillis).orElse(0L) : 0;

@@ -11,34 +11,36 @@ import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.VolumePlanner;
 import java.util.List;
 
-/** The planners that a leader runs, in their order. */
+/** Lists the planners that a leader runs, in execution order. */
 public final class Planners {
 
     /**
-     * Thousands would keep the leader's thread from everything else for a second, and make collections of garbage that last as long as an
-     * election takes.
+     * A batch of thousands would block the leader's thread for a second and cause garbage collection pauses as long as
+     * an election takes.
      */
     private static final int MOST_AT_ONCE = 500;
 
     private Planners() {}
 
     /**
-     * All planners.
+     * Returns all planners.
      *
-     * <p>The order matters in one place: rollouts and volumes look at tasks that ended before the restart policy deals with them, so a
-     * failure is counted while the failed task is still wanted, and exactly once. The rest of the order saves passes: first what takes
-     * tasks away, then what makes them, then what lets them start, gives them nodes, and forgets the old ones.
+     * <p>The order affects correctness in one place: the rollout and volume planners must see terminated tasks before
+     * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
+     * desired. The rest of the order saves passes: tasks are first removed, then created, started, scheduled and
+     * finally pruned.
      *
-     * @param ids for the tasks that they make
+     * @param ids the source of ids for new tasks
      */
     public static List<Planner> inOrder(IdSource ids) {
         return inOrder(ids, MOST_AT_ONCE);
     }
 
     /**
-     * The same with steps of another size.
+     * Returns all planners with a custom batch size.
      *
-     * @param mostAtOnce so many slots of a service come or go in one plan, and so many tasks get nodes; the next one goes on at once
+     * @param batchSize the maximum number of slots per service that one plan adds or removes, and of tasks that it
+     *     schedules; the next plan follows immediately
      */
     public static List<Planner> inOrder(IdSource ids, int mostAtOnce) {
         return List.of(

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Forgets: tasks that were to be removed and are gone, tasks beyond the history limit of their slot, and
- * revisions that nothing needs. A task is old by its place in the log, not by a clock.
+ * Prunes terminated tasks with desired state REMOVE, tasks beyond their slot's history limit, and revisions that are no
+ * longer needed. A task's age is its position in the log, not a timestamp.
  */
 final class ReaperPlanner implements Planner {
 
@@ -45,14 +45,17 @@ final class ReaperPlanner implements Planner {
         return plan.build();
     }
 
-    /** A task that never had a node never was a run, so it leaves no history. */
+    /** A task that never had a node never ran, so it leaves no history. */
     private static void forgetWhenGone(ClusterState state, Task task, Plan.Draft plan) {
         if (isOver(state, task)) {
             forget(state, task, plan);
         }
     }
 
-    /** What may still run on a node that is down, with data that is there, is remembered: nobody else may start with it before it has ended. */
+    /**
+     * True if the task can no longer be running, or can be abandoned. A task with persistent data on a node that is
+     * down is retained, because no other task may start on that data before the task has terminated.
+     */
     private static boolean isOver(ClusterState state, Task task) {
         return EffectiveTaskState.released(state, task)
                 && !(EffectiveTaskState.lost(state, task) && state.node(task.getNodeId()).isPresent()
@@ -60,8 +63,8 @@ final class ReaperPlanner implements Planner {
     }
 
     /**
-     * Keeps the newest tasks up to the limit, the live ones included. Of a slot that ended for good the last task stays whatever
-     * the limit is, for it says that the slot is not to be filled again.
+     * Retains the newest tasks up to the limit, live tasks included. The last task of a permanently terminated slot is
+     * retained regardless of the limit, because it prevents the slot from being refilled.
      */
     private static void trimHistory(ClusterState state, Slot slot, Plan.Draft plan) {
         int limit = historyLimit(state);
@@ -83,7 +86,7 @@ final class ReaperPlanner implements Planner {
         return !TaskStates.wanted(task) && !EffectiveTaskState.unassigned(task) && isOver(state, task);
     }
 
-    /** What an agent of a node that is down still holds is cleared by a verdict when it comes back. */
+    /** Orphans a lost task first, so that its agent is instructed to clean it up when the node returns. */
     private static void forget(ClusterState state, Task task, Plan.Draft plan) {
         if (EffectiveTaskState.lost(state, task)) {
             plan.orphan(task, "the task's node is down");

@@ -12,8 +12,8 @@ import dev.mure.v1.TaskState;
 import java.util.List;
 
 /**
- * Takes a removed service apart: its tasks are told to go, and when the last has gone, so do revisions, rollout and service. No
- * task is forgotten before it ended (unlike SwarmKit).
+ * Tears down a removed service: sets the desired state of its tasks to REMOVE and, once the last task is gone, deletes
+ * the revisions, the rollout and the service. Unlike in SwarmKit, no task is deleted before it has terminated.
  */
 final class RemovalPlanner implements Planner {
 

@@ -19,9 +19,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Keeps as many slots as the service has replicas: scaling up fills the lowest free numbers with the current
- * revision, scaling down removes slots so that the rest stays spread. It only counts slots; what runs in them is the business of
- * rollout and restart.
+ * Maintains as many slots as the service has replicas. Scaling up fills the lowest free slot numbers with the current
+ * revision; scaling down removes slots so that the rest stay spread across nodes. This planner only counts slots; the
+ * rollout and restart planners decide which task runs in them.
  */
 final class ReplicatedPlanner implements Planner {
 
@@ -70,7 +70,10 @@ final class ReplicatedPlanner implements Planner {
         }
     }
 
-    /** A number that was given up may still have a task that is stopping, or was lost with its node: then the new one waits for its end. */
+    /**
+     * A reused slot number may still have a task that is stopping or was lost with its node. The new task is then held
+     * back until that task has terminated.
+     */
     private Task firstTask(ClusterState state, Service service, SlotId id, boolean fenced) {
         Optional<Task> leaving = Slot.of(state, id)
                 .tasks()

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Replaces tasks that ended although they were wanted, and tasks on nodes that are down or leave. The
- * replacement is made at once and prepared while the delay runs. The old one is told to stop, so that it never comes back; one whose node is
- * down only when {@link StartPlanner} lets the new one start.
+ * Replaces tasks that terminated while they were still desired, and tasks on nodes that are down or leaving. The
+ * replacement is created immediately and prepared during the restart delay. The old task gets desired state SHUTDOWN so
+ * that it never resumes; if its node is down, this happens only when {@link StartPlanner} starts the new task.
  */
 final class RestartPlanner implements Planner {
 
@@ -36,7 +36,10 @@ final class RestartPlanner implements Planner {
         return plan.build();
     }
 
-    /** A replacement is created before its predecessor is given up: a plan that is cut in between leaves no empty slot. */
+    /**
+     * Creates the replacement before shutting down its predecessor, so that a partially applied plan never leaves the
+     * slot empty.
+     */
     private void repair(ClusterState state, Slot slot, Plan.Draft plan) {
         List<Task> out = slot.wanted().stream().filter(task -> isOut(state, task)).toList();
         if (out.isEmpty()) {
@@ -56,15 +59,19 @@ final class RestartPlanner implements Planner {
         }
     }
 
-    /** What is bound to a node that is down can't be anywhere else: it goes on when the node is back. */
+    /**
+     * A task that is pinned to a node that is down is not replaced, because it cannot run elsewhere. It continues when
+     * the node returns.
+     */
     private static boolean isOut(ClusterState state, Task task) {
         boolean lost = EffectiveTaskState.lost(state, task) && task.getOnlyNodeId().isEmpty();
         return TaskStates.ended(task) || lost || EffectiveTaskState.givenUp(state, task);
     }
 
     /**
-     * What was at work on a node that is down goes on when that is back, unless another task has been let start by then. Where nobody is
-     * to take its place it does so for the sake of its data.
+     * True if a lost task stays desired. A task that was running on a node that is down continues when the node
+     * returns, unless another task has been started by then. Without a replacement, the task stays desired only if it
+     * has persistent data.
      */
     private static boolean mayGoOn(ClusterState state, Slot slot, Task task, boolean held) {
         return EffectiveTaskState.lost(state, task) && !EffectiveTaskState.givenUp(state, task)

@@ -17,19 +17,21 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Whether a restart policy replaces a task, and by what.
+ * Decides whether the restart policy replaces a task, and builds the replacement.
  *
- * <p>The delay doubles with each restart in a row, up to a cap; a task that ran for as long as the cap begins a new row.
+ * <p>The delay doubles with each consecutive restart, up to a cap. A task that ran for as long as the cap resets the
+ * backoff.
  *
- * <p>Two rules differ from SwarmKit's. The loss of a node is not the task's fault, nor is a registry that is busy or out of reach: the
- * replacement is neither delayed nor counted as an attempt. And a dirty task is replaced by one of its own revision: only a rollout
- * moves a slot to another revision, so an update that is paused, or limited in its pace, does not creep on through crashes of old tasks.
+ * <p>Two rules differ from SwarmKit. First, a lost node or a busy or unreachable registry is not the task's failure, so
+ * the replacement is neither delayed nor counted as an attempt. Second, a dirty task is replaced with its own revision.
+ * Only a rollout moves a slot to another revision, so crashes of old tasks cannot advance a paused or rate-limited
+ * update.
  */
 final class RestartPolicyRule {
 
     private static final long DEFAULT_MAX_DELAY_MILLIS = 5 * 60_000;
 
-    /** What doubles where the policy has no delay, from the second restart in a row on. */
+    /** The base of the backoff if the policy has no delay. Applies from the second consecutive restart. */
     private static final long LEAST_DELAY_MILLIS = 100;
 
     private final ClusterState state;
@@ -41,8 +43,10 @@ final class RestartPolicyRule {
     }
 
     /**
-     * The task that takes over from those of a slot that ended or are lost, the oldest first; empty if the policy has them stay ended. Where one of
-     * them was to take over from the first already, its failures count.
+     * Builds the replacement for a slot's terminated or lost tasks; empty if the policy does not restart them. If one
+     * of the tasks was already a replacement for the first, its failures count.
+     *
+     * @param tasks the tasks to replace, oldest first
      */
     Optional<Task> replacementOf(List<Task> tasks, SlotId slot) {
         long revision = revisionFor(tasks.getFirst());
@@ -91,7 +95,10 @@ final class RestartPolicyRule {
         return used < policy.getMaxAttempts();
     }
 
-    /** The count goes on from task to task of a revision; another revision starts it anew. */
+    /**
+     * Builds the replacement's restart counters. They carry over between tasks of one revision and are reset for
+     * another revision.
+     */
     private static Optional<Restart> restart(RestartPolicy policy, Task task, long revision) {
         Optional<Restart> before =
                 Optional.of(task)
@@ -121,7 +128,10 @@ final class RestartPolicyRule {
         return since > 0 && endOf(task) - since >= maxDelayMillis(policy);
     }
 
-    /** How long a slot waits before the restart that is the n-th in a row. Without a delay the first one is not delayed. */
+    /**
+     * Returns the delay before the n-th consecutive restart. If the policy has no delay, the first restart is
+     * immediate.
+     */
     static long delayMillis(RestartPolicy policy, int inARow) {
         long delay = StateTime.millis(policy.getDelay());
         if (delay == 0) {
@@ -141,8 +151,9 @@ final class RestartPolicyRule {
     }
 
     /**
-     * The restarts that count, the oldest first. What the back-off adds to the policy's own delay is no time that passes in the window:
-     * else a crash loop would slow down until it never had too many in it.
+     * Returns the times of the restarts that count toward the policy's window, oldest first. The time that the backoff
+     * adds to the policy's own delay is excluded from the window; otherwise a crash loop would slow down until it never
+     * reached the maximum number of attempts.
      */
     private static List<Long> inWindow(RestartPolicy policy, Task task) {
         List<Long> restarts = task.getRestart().getRecentClockMillisList();

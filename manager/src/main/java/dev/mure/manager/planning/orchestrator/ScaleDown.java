@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Chooses the slots that go when a service is scaled down: of each node the first copy is kept before any
- * second one, so that the rest stays spread. Running copies are counted before others, then the lower number first; slots that have
- * no node, or two tasks because they are being replaced, go first. Unlike SwarmKit's choice it is the same every time.
+ * Chooses the slots to remove when a service is scaled down. Each node's first replica is kept before any node's
+ * second, so that the remaining replicas stay spread. Among equals, running replicas are kept first, then those with
+ * lower slot numbers. Slots that have no node, or that have two tasks because they are being replaced, are removed
+ * first. Unlike in SwarmKit, the choice is deterministic.
  */
 final class ScaleDown {
 
@@ -24,7 +25,7 @@ final class ScaleDown {
         this.state = state;
     }
 
-    /** The slots over the number to keep. */
+    /** Returns the slots to remove so that {@code keep} slots remain. */
     List<Slot> surplus(List<Slot> slots, int keep) {
         Map<String, Integer> copies = new HashMap<>();
         List<Ranked> ranked = new ArrayList<>();

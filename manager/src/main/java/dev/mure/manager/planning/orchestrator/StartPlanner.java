@@ -21,16 +21,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The one gate through which a task that is held back (desired READY) may start: its restart delay is over, no other task holds the
- * slot, and everything else in the slot has ended or is on a node that is down. There is no time after which the gate opens anyway
- * (unlike SwarmKit), so a slot never runs twice because of us. Nor does a task start on data that a removed service still uses
- * ({@link RemovalFence}).
+ * The only gate through which a held-back task (desired state READY) may start. The gate opens when the task's restart
+ * delay is over, no other task holds the slot, and every other task of the slot has terminated or is on a node that is
+ * down. Unlike in SwarmKit, no timeout opens the gate, so the orchestrator never causes a slot to run twice. A task
+ * also never starts on data that a removed service still uses ({@link RemovalFence}).
  *
- * <p>What was lost with its node may still run there and be back any moment. So a successor is let start only when it is prepared, and the old one
- * is told to stop in the same step; until then whichever can run first does. One that only that node can have waits for it.
+ * <p>A task that was lost with its node may still be running, and the node may return at any moment. Its successor is
+ * therefore started only once it is prepared, and the lost task is shut down in the same step; until then, whichever
+ * task can run first wins. A successor that can run only on the lost node waits for that node.
  *
- * <p>Where all that is left is one task that is stopping on the same node, the agent is told to start the new one after its end:
- * that saves a round trip.
+ * <p>If the only remaining task is stopping on the same node, the agent is instructed to start the new task after the
+ * old one has terminated, which saves a round trip.
  */
 final class StartPlanner implements Planner {
 
@@ -49,7 +50,7 @@ final class StartPlanner implements Planner {
         return plan.build();
     }
 
-    /** When a service is held no longer, none of its tasks has changed. */
+    /** Adds all slots of services that an import has just released, because the release changes none of their tasks. */
     private static Collection<Slot> toLookAt(ClusterState state, Changes changed) {
         List<Service> released = changed.servicesIn(state).stream().filter(ImportPhases::isStarted).toList();
         if (released.isEmpty()) {
@@ -81,7 +82,8 @@ final class StartPlanner implements Planner {
         }
         List<Task> stopping = others.stream().filter(other -> !EffectiveTaskState.released(state, other)).toList();
         if (stopping.isEmpty()) {
-            // First, so that never two of them are to run, even if the plan is cut in between.
+            // Shut down first, so that two tasks never have desired state RUNNING, even if the plan is only partially
+            // applied.
             lost.stream()
                     .filter(TaskStates::wanted)
                     .forEach(other -> plan.desire(other, TaskState.TASK_STATE_SHUTDOWN));

@@ -1,10 +1,10 @@
 /**
- * From services to tasks: how many slots a service has, what happens when a task ends or its node is lost, when a prepared task may
- * start, and what is forgotten when. Each planner is one concern; {@link dev.mure.manager.planning.orchestrator.Planners} puts all planners
- * of a manager in order.
+ * Turns services into tasks: maintains a service's slots, replaces terminated and lost tasks, starts prepared tasks and
+ * prunes history. Each planner handles one concern; {@link dev.mure.manager.planning.orchestrator.Planners} lists all
+ * planners of a manager in order.
  *
- * <p>Neighbours: {@code planning} has the contract and the shared views, {@code rollout} moves slots between revisions,
- * {@code scheduler} gives tasks their nodes, {@code leader} runs the planners.
+ * <p>Related packages: {@code planning} has the contract and the shared views, {@code rollout} moves slots between
+ * revisions, {@code scheduler} assigns tasks to nodes, and {@code leader} runs the planners.
  */
 @NullMarked
 package dev.mure.manager.planning.orchestrator;

@@ -11,13 +11,13 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 
 /**
- * What counts as the failure of a new task: any end by itself as long as the rollout runs. The loss of its
- * node does not count. Other than in SwarmKit an exit with 0 is no failure where the restart policy does not restart after it, for
- * then it is what the task is there for; and what is the node's fault counts only when it goes on like that.
+ * Defines the failure of a new task: any termination on its own while the rollout runs. The loss of the task's node
+ * does not count. Unlike in SwarmKit, exit code 0 is not a failure if the restart policy does not restart after it,
+ * because the task is then expected to exit; and infrastructure failures count only if they recur.
  */
 public final class FailureRule {
 
-    /** So often a slot's new task may fail through no fault of its own before that counts like any other failure. */
+    /** The number of infrastructure failures that are tolerated per slot. Further ones count like any other failure. */
     private static final int INFRASTRUCTURE_LIMIT = 3;
     private static final long INFRASTRUCTURE_RETRY_MILLIS = 1_000;
 
@@ -27,7 +27,7 @@ public final class FailureRule {
         this.state = state;
     }
 
-    /** Whether a task that ended although it was wanted counts as failed. */
+    /** True if a task that terminated while it was still desired counts as failed. */
     public boolean isFailure(Task ended) {
         return switch (ended.getStatus().getState()) {
             case TASK_STATE_ORPHANED -> false;
@@ -37,10 +37,11 @@ public final class FailureRule {
     }
 
     /**
-     * Whether the failure is blamed on the node or a registry and not counted; notes it, each task once.
+     * Returns true if the failure is attributed to the node or a registry and does not count, and records it in the
+     * slot, once per task.
      *
-     * @param serves
-     *            whether an old task serves: then a registry is waited for until the rollout has made no progress for too long
+     * @param oldTaskServing true if an old task is still serving; registry failures are then tolerated until the
+     *     rollout's progress deadline
      */
     static boolean excused(Task failed, SlotProgress.Builder slot, boolean serves) {
         if (failed.getStatus().getFailure() != FailureKind.FAILURE_KIND_INFRASTRUCTURE) {
@@ -61,19 +62,22 @@ public final class FailureRule {
         return true;
     }
 
-    /** When a slot is tried again whose new task failed while the old one serves: after the restart delay, but never at once. */
+    /**
+     * Returns the retry time for a slot whose new task failed while the old task serves: after the restart delay, but
+     * never immediately.
+     */
     long retryAt(Task failed) {
         long delay = StateTime.millis(EffectiveTaskState.restartPolicy(state, failed).getDelay());
         return failed.getStatus().getClockMillis() + Math.max(1, delay);
     }
 
-    /** When a slot is tried on another node: soon, each time a little later. */
+    /** Returns the time at which a slot is retried on another node, with a short exponential backoff. */
     static long retryElsewhereAt(Task failed, SlotProgress.Builder slot) {
         return failed.getStatus().getClockMillis()
                 + (INFRASTRUCTURE_RETRY_MILLIS << Math.max(0, slot.getInfrastructureFailures() - 1));
     }
 
-    /** What a user needs to see why. */
+    /** Builds the failure report that is shown to the user. */
     public RolloutFailure report(Task failed, String error) {
         return RolloutFailure.newBuilder()
                 .setTaskId(failed.getId())

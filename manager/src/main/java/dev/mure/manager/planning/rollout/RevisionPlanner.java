@@ -22,10 +22,13 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
- * Notes what became of a revision: which image exactly its tag meant when it was first prepared, and that it is stable. It is stable
- * when no rollout is under way or paused and all slots have been running it at once for the time that an update would watch them, or
- * have done with it what they are there for; so is the first revision of a service, which no rollout brought. That all slots run it is
- * noted as well, by the time alone: where there is no stable revision, a rollback leads to one that ran.
+ * Records facts about a service's current revision: the image digest that its tag resolved to when it was first
+ * prepared, and whether the revision is stable.
+ *
+ * <p>A revision becomes stable when no rollout is in progress or paused, and all slots have run it concurrently for the
+ * update's monitor time or have completed successfully with it. This includes a service's first revision, which no
+ * rollout introduced. The time at which all slots first ran the revision is recorded too, without the stable flag, so
+ * that a rollback can target a revision that ran if none is stable.
  */
 public final class RevisionPlanner implements Planner {
 
@@ -67,7 +70,10 @@ public final class RevisionPlanner implements Planner {
                 .findFirst();
     }
 
-    /** For an image that nobody could describe before its first task. */
+    /**
+     * Returns the image's volumes as a task reported them, for an image that could not be inspected before its first
+     * task.
+     */
     private static Optional<List<String>> volumes(List<Slot> slots, Revision revision) {
         return slots.stream()
                 .flatMap(slot -> slot.tasks().stream())
@@ -86,7 +92,7 @@ public final class RevisionPlanner implements Planner {
     private static void noteIfStable(ClusterState state, Service service, List<Slot> news, Revision.Builder revision,
             long nowMillis, Plan.Draft plan) {
         CurrentSpec current = new CurrentSpec(state, service);
-        // Mostly it is one of these that does not run yet, and there may be thousands of others.
+        // Fast path: usually one of the changed slots is not running yet, and there may be thousands of others.
         if (lastStart(state, current, news.stream().filter(Slot::exists).toList()).isEmpty()) {
             return;
         }
@@ -109,7 +115,10 @@ public final class RevisionPlanner implements Planner {
         }
     }
 
-    /** When the last of the slots began to run what the service is now; empty if one does not run it, and has not accomplished it. */
+    /**
+     * Returns the time at which the last slot started running the current spec; empty if a slot neither runs that spec
+     * nor has completed it.
+     */
     private static OptionalLong lastStart(ClusterState state, CurrentSpec current, List<Slot> slots) {
         long last = 0;
         for (Slot slot : slots) {

@@ -14,17 +14,18 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Makes an older revision the current one again. Other than in Docker the way back leads to what was last seen to work, not to
- * whatever was there before, and replicas, labels and policies stay as they are.
+ * Makes an older revision the current one again. Unlike in Docker, a rollback targets the last revision that is known
+ * to work rather than simply the previous one, and leaves replicas, labels and policies unchanged.
  */
 public final class Rollback {
 
     private Rollback() {}
 
     /**
-     * Where a rollback goes if nobody says where: the newest stable revision with another spec than the current one, or where there is
-     * none the newest that all slots ran for a moment. Who updates to a spec again after a rollback has two revisions of it, and wants
-     * to get away from both. One that refers to a secret, config or network that was removed is none.
+     * Returns the default rollback target: the newest stable revision whose spec differs from the current one or, if
+     * there is none, the newest revision that all slots ran at least briefly. Specs are compared because a user who
+     * retries an update after a rollback has two revisions of the same spec, and wants to leave both. Revisions that
+     * refer to a removed secret, config or network are skipped.
      */
     public static Optional<Revision> target(ClusterState state, Service service) {
         Optional<Revision> current = state.currentRevision(service);
@@ -43,10 +44,11 @@ public final class Rollback {
     }
 
     /**
-     * The mutations of a rollback: its rollout is put in the place of the one that is there, and the revision becomes the current
-     * one. The rollout comes first: it says by itself what is to be done, so a leader that finds only that completes it.
+     * Returns the mutations of a rollback: its rollout replaces any existing one, and the target becomes the current
+     * revision. The rollout comes first because it fully describes the rollback, so a leader that finds only this
+     * mutation applied can complete the rest.
      *
-     * @param message for the user; Docker's wording of UpdateStatus.Message
+     * @param message the message for the user, in Docker's wording of UpdateStatus.Message
      */
     public static List<Mutation> to(ClusterState state, Service service, Revision target, String message,
             long nowMillis) {
@@ -58,7 +60,10 @@ public final class Rollback {
                 Mutation.newBuilder().setPutService(back).build());
     }
 
-    /** The service as a rollback wants it that was begun but not carried through; empty if there is none. */
+    /**
+     * Returns the service with the target revision of a rollback that was only partially applied; empty if there is no
+     * such rollback.
+     */
     static Optional<Service> unfinished(Service service, Optional<Rollout> rollout) {
         return rollout.filter(known -> known.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .filter(known -> known.getFromRevision() == service.getRevision()

@@ -18,31 +18,34 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** What a user may do to the rollout of a service. Pure: each answers with the mutations that do it, or why it can't be done. */
+/**
+ * Implements the user's operations on a service's rollout. Pure: each operation returns either its mutations or the
+ * reason for its rejection.
+ */
 public final class RolloutControl {
 
-    /** What becomes of a request. */
+    /** The result of an operation. */
     public sealed interface Outcome {
 
-        /** It is done by these; an empty list if everything is that way already. */
+        /** The operation is accepted. The list of mutations is empty if the operation is a no-op. */
         record Changed(List<Mutation> mutations) implements Outcome {
             public Changed {
                 mutations = List.copyOf(mutations);
             }
         }
 
-        /** It can't be done now. One line for the user. */
+        /** The operation is not possible in the current state. The reason is one line for the user. */
         record Refused(String reason) implements Outcome {}
     }
 
     private RolloutControl() {}
 
-    /** No new slot starts; slots whose old task was told to stop are finished. */
+    /** Pauses the rollout. No further slot starts; slots whose old task was already asked to stop are finished. */
     public static Outcome pause(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> known = state.rollout(service.getId());
         if (known.filter(RolloutStates::paused).isPresent()) {
             return changed(known.get(), rollout -> {
-                // From now on only the user's word counts, not the end of a stage that is being watched.
+                // From now on only the user resumes the rollout, not the end of a stage's monitoring period.
                 return rollout.setPauseCause(PauseCause.PAUSE_CAUSE_REQUEST);
             });
         }
@@ -55,12 +58,15 @@ public final class RolloutControl {
                         }));
     }
 
-    /** Goes on up to the next stage. After a failure the counters start anew, and what failed is tried again at once. */
+    /**
+     * Resumes the rollout up to the next stage. After a failure the counters are reset, and failed slots are retried
+     * immediately.
+     */
     public static Outcome resume(ClusterState state, Service service, long nowMillis) {
         return goOn(state, service, nowMillis, rollout -> rollout, "resumed");
     }
 
-    /** Begins that many more slots, then pauses. Also while it is under way. */
+    /** Starts the given number of further slots, then pauses. Also allowed while the rollout is in progress. */
     public static Outcome step(ClusterState state, Service service, int slots, long nowMillis) {
         UnaryOperator<Rollout.Builder> steps =
                 rollout -> rollout.setStepUntilSlots(new RolloutDraft(rollout.buildPartial()).begun() + slots);
@@ -69,7 +75,7 @@ public final class RolloutControl {
                 : goOn(state, service, nowMillis, steps, "stepped");
     }
 
-    /** Goes on, past all stages. */
+    /** Resumes the rollout and skips all remaining stages. */
     public static Outcome promote(ClusterState state, Service service, long nowMillis) {
         UnaryOperator<Rollout.Builder> promoted =
                 rollout -> rollout.setPromoted(true).clearCanaryUntilClockMillis().clearStepUntilSlots();
@@ -78,7 +84,7 @@ public final class RolloutControl {
                 : goOn(state, service, nowMillis, promoted, "promoted");
     }
 
-    /** Goes back to the newest stable revision. */
+    /** Rolls back to the newest stable revision. */
     public static Outcome abort(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> known = state.rollout(service.getId());
         if (known.filter(RolloutStates::rollback).isPresent()) {
@@ -96,7 +102,7 @@ public final class RolloutControl {
                         + " has no stable revision to go back to: pause it, or update it to an image that works"));
     }
 
-    /** Changes what the rollout goes by. The values are valid. */
+    /** Changes the policy of the active rollout. The caller must have validated the values. */
     public static Outcome set(ClusterState state, Service service, SetRollout changes) {
         Optional<Rollout> known = state.rollout(service.getId())
                 .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout));
@@ -106,7 +112,7 @@ public final class RolloutControl {
                         + " has no rollout in progress: change its policy with `service update`"));
     }
 
-    /** A watch that has begun lasts as long as the new policy says. */
+    /** Sets the policy, and adjusts a running monitoring period to the new duration. */
     private static Rollout.Builder goBy(UpdateConfig policy, Service service, Rollout.Builder rollout) {
         if (rollout.getWatchUntilClockMillis() > 0) {
             int slots = rollout.getSlotsTotal();
@@ -178,7 +184,7 @@ public final class RolloutControl {
         return new Outcome.Changed(mutations);
     }
 
-    /** What waits for its restart was prepared before the user mended what failed. */
+    /** Removes a task that waits for its restart, because the task was prepared before the user fixed the failure. */
     private static Mutation removed(Task task) {
         return Mutation.newBuilder()
                 .setSetDesiredState(SetDesiredState.newBuilder()

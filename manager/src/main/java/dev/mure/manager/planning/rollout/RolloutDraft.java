@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The Rollout object while a planner works on it. */
+/** A mutable working copy of a {@code Rollout}, used while a planner updates it. */
 final class RolloutDraft {
 
     private final Rollout.Builder rollout;
@@ -22,30 +22,31 @@ final class RolloutDraft {
         return rollout;
     }
 
-    /** What is known of a slot that was begun, or tried ahead of its turn. */
+    /** Returns the progress of a slot that was started, or whose new task failed while being prepared ahead. */
     Optional<SlotProgress.Builder> of(int slot) {
         return Optional.ofNullable(slots.get(slot));
     }
 
-    /** Whether the slot took a lane. */
+    /** True if the slot has been given a lane. */
     boolean begun(int slot) {
         SlotProgress.Builder known = slots.get(slot);
         return known != null && known.getStartedClockMillis() > 0;
     }
 
-    /** Whether the slot has a lane and is not done with it. */
+    /** True if the slot has a lane and has not settled. */
     boolean inWork(int slot) {
         return begun(slot) && of(slot).filter(known -> known.getSettledClockMillis() == 0).isPresent();
     }
 
-    /** Slots that took a lane so far. */
+    /** Returns the number of slots that have been given a lane so far. */
     int begun() {
         return (int) slots.keySet().stream().filter(this::begun).count();
     }
 
     /**
-     * Stops the clock of slots that can't be moved at the moment, because the node that they are bound to takes no tasks, a registry
-     * gives no images, or a removed service still uses their data; starts it anew for those that can be again.
+     * Suspends the deadlines of slots that cannot currently be updated, because the node that they are pinned to
+     * accepts no tasks, the registry is unavailable, or a removed service still uses their data. Restarts the deadlines
+     * of slots that can be updated again.
      */
     void suspend(Set<Integer> movable, long deadlineMillis) {
         for (SlotProgress.Builder slot : slots.values()) {
@@ -58,8 +59,8 @@ final class RolloutDraft {
     }
 
     /**
-     * Forgets slots that were removed: their numbers may be used again, for slots that were never begun. A failure that was counted
-     * stays counted.
+     * Drops the progress of removed slots, because their numbers may be reused by slots that were never started.
+     * Failures that were counted stay counted.
      */
     void retain(Set<Integer> existing, long nowMillis) {
         slots.values().removeIf(slot -> !existing.contains(slot.getSlot()) && slot.getFailedTaskId().isEmpty());
@@ -69,12 +70,12 @@ final class RolloutDraft {
                 .forEach(slot -> slot.setSettledClockMillis(Math.max(1, nowMillis)).clearRetryClockMillis());
     }
 
-    /** Notes something of a slot that has no lane yet. */
+    /** Returns the slot's progress, creating an entry without a lane if there is none. */
     SlotProgress.Builder ahead(int slot) {
         return slots.computeIfAbsent(slot, number -> SlotProgress.newBuilder().setSlot(number));
     }
 
-    /** The slot takes a lane, for the first time or once more; what failed in it before stays known. */
+    /** Gives the slot a lane, for the first time or again. The slot's earlier failures stay recorded. */
     SlotProgress.Builder begin(int slot, long nowMillis, long deadlineMillis) {
         return ahead(slot).setStartedClockMillis(Math.max(1, nowMillis))
                 .setDeadlineClockMillis(deadlineMillis)
@@ -83,22 +84,25 @@ final class RolloutDraft {
                 .clearRetryClockMillis();
     }
 
-    /** The slot gives its lane back without having used it. */
+    /** Releases the slot's lane, which it has not used. */
     void giveBack(int slot) {
         slots.computeIfPresent(slot, (number, known) -> known.getFailedTaskId().isEmpty()
                 ? null
                 : known.clearStartedClockMillis().clearDeadlineClockMillis().clearOrder().clearOrderReason());
     }
 
-    /** The slot's new task is good, or the slot is given up. The watch goes on from here. */
+    /**
+     * Marks the slot as settled, because its new task is healthy or has been given up on. The monitoring period
+     * restarts from this time.
+     */
     void settle(SlotProgress.Builder slot, long atMillis, UpdatePolicy policy) {
         slot.setSettledClockMillis(Math.max(1, atMillis));
         rollout.setWatchUntilClockMillis(Math.max(rollout.getWatchUntilClockMillis(), atMillis + policy.watchMillis()));
     }
 
     /**
-     * The rollout got on: the time without progress counts from here, the pause that its policy makes and the time for open connections
-     * left out. While it is paused no time counts.
+     * Records progress by restarting the progress deadline, which excludes the policy's delay and the time for draining
+     * connections. A no-op while the rollout is paused, because no deadline runs then.
      */
     void gotOn(long atMillis, UpdatePolicy policy) {
         if (rollout.getProgressDeadlineClockMillis() == 0) {
@@ -108,7 +112,7 @@ final class RolloutDraft {
                 policy.progressDeadline(atMillis + policy.delayMillis())));
     }
 
-    /** State time at which the last slot settled; 0 if none did. */
+    /** Returns the state time at which the last slot settled; 0 if none has. */
     long lastSettledMillis() {
         return slots.values().stream().mapToLong(SlotProgress.Builder::getSettledClockMillis).max().orElse(0);
     }
@@ -117,7 +121,10 @@ final class RolloutDraft {
         return (int) slots.values().stream().filter(slot -> !slot.getFailedTaskId().isEmpty()).count();
     }
 
-    /** When the slot's lane is free again: the delay after it settled. A slot without a lane holds none. */
+    /**
+     * Returns the time at which the slot's lane becomes free: the policy's delay after the slot settled. Returns 0 for
+     * a slot without a lane.
+     */
     static long laneFreeAt(SlotProgress.Builder slot, UpdatePolicy policy) {
         if (slot.getStartedClockMillis() == 0) {
             return 0;

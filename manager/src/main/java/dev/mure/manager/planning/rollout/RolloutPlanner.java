@@ -14,17 +14,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Begins a rollout when slots do not run the current revision, replaces one that a newer update made pointless, and has the one
- * that is there make its next step.
+ * Starts a rollout when slots do not run the current revision, replaces a rollout that a newer update has superseded,
+ * and advances the existing rollout by one step.
  */
 public final class RolloutPlanner implements Planner {
 
     private final IdSource ids;
 
     /**
-     * A planner.
+     * Creates the planner.
      *
-     * @param ids for the tasks that it makes
+     * @param ids the source of ids for new tasks
      */
     public RolloutPlanner(IdSource ids) {
         this.ids = ids;
@@ -43,8 +43,8 @@ public final class RolloutPlanner implements Planner {
     }
 
     /**
-     * What is bound to a node may wait for it without being on it, so a node concerns all global services; and those with
-     * constraints, which it may meet no longer.
+     * A node change also affects all global services, because a pinned task may wait for the node without being
+     * assigned to it, and all services with constraints, which the node may no longer meet.
      */
     private static List<Service> servicesToLookAt(ClusterState state, Changes changed) {
         List<Service> concerned = changed.concernedServicesIn(state);
@@ -57,9 +57,10 @@ public final class RolloutPlanner implements Planner {
     }
 
     /**
-     * Only a change of the service makes a rollout necessary; one that is there follows its tasks. The nodes of a global service come
-     * and go, and one that was away through an update has it ahead. And a task that an update of nothing but the placement left in
-     * place has it ahead when its node meets the constraints no longer.
+     * True if a service must be reconciled although the service itself is unchanged. Normally only a change of the
+     * service requires a new rollout, but an active rollout must track its tasks. There are two exceptions: a node of a
+     * global service that was down during an update still needs that update, and a task that a placement-only update
+     * left in place needs it once its node no longer meets the constraints.
      */
     private static boolean concerns(ClusterState state, Service service) {
         return dependsOnNodes(state, service) || state.rollout(service.getId())
@@ -91,7 +92,8 @@ public final class RolloutPlanner implements Planner {
             Rollout next = new RolloutRound(state, service, current.get().getPolicy(), slots, moves, ids, nowMillis)
                     .next(current.get(), tasks);
             if (!known.equals(Optional.of(next))) {
-                // First, so that no slot is ever touched that is not known to be begun, even if the plan is cut after it.
+                // Store the rollout first, so that no slot is modified before it is recorded as started, even if the
+                // plan is only partially applied.
                 plan.put(next);
             }
             plan.add(tasks);
@@ -101,8 +103,9 @@ public final class RolloutPlanner implements Planner {
     }
 
     /**
-     * The rollout to the service's revision: the known one, or a new one if there is something to move. None if the known one led
-     * elsewhere and nothing is to be moved, as after an update that is taken back before it began.
+     * Returns the rollout to the service's revision: the existing rollout, or a new one if slots need updating. Empty
+     * if the existing rollout targets another revision and no slot needs updating, as when an update is reverted before
+     * it started.
      */
     private static Optional<Rollout> current(ClusterState state, Service service, List<SlotTransition> moves,
             Optional<Rollout> known,

@@ -28,11 +28,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One step of a rollout: notes what became of the slots, pauses or turns back if too much failed, moves on the
- * slots in work, hands out free lanes, prepares what comes next, completes.
+ * Performs one step of a rollout: records the outcomes of slots, pauses or rolls back after too many failures, advances
+ * the slots in progress, assigns free lanes, prepares the next slots, and completes the rollout.
  *
- * <p>A slot is moved by preparing its new task while the old one serves; only when the new one is ready is the old one told to stop
- * (or, start-first, when the new one is good). So a new task that can't be prepared costs no service.
+ * <p>A slot's new task is prepared while the old task serves. The old task is asked to stop only when the new one is
+ * ready (or, with start-first, healthy), so a task that cannot be prepared causes no downtime.
  */
 final class RolloutRound {
 
@@ -59,7 +59,7 @@ final class RolloutRound {
         this.nowMillis = nowMillis;
     }
 
-    /** The rollout after this step; what it does to tasks goes into the plan. */
+    /** Returns the rollout after this step, and adds the task mutations to the plan. */
     Rollout next(Rollout known, Plan.Draft plan) {
         if (!RolloutStates.underWay(known) && !RolloutStates.paused(known)) {
             return known;
@@ -107,8 +107,9 @@ final class RolloutRound {
     }
 
     /**
-     * A slot in which the new task runs beside the old one already, by another rollout or before its node was lost, is in work, be it
-     * out of turn: it is finished first, also while this rollout is paused.
+     * Adopts slots whose new task already runs alongside the old one, because of an earlier rollout or from before a
+     * node was lost. Such a slot counts as in progress even out of order, and is finished first, even while this
+     * rollout is paused.
      */
     private void takeOver(RolloutDraft progress) {
         moves.stream()
@@ -121,9 +122,12 @@ final class RolloutRound {
         return RolloutStates.underWay(progress.rollout().buildPartial());
     }
 
-    // ---- when it goes wrong
+    // ---- failure handling
 
-    /** Not while somebody has it paused, or while it is paused for this reason already; where it pauses by plan it is watched. */
+    /**
+     * True if failures trigger the failure action. They do not while the rollout is paused by a user or already paused
+     * by a failure, but they do during a canary or stage pause, when the rollout is still monitored.
+     */
     private boolean failuresMatter(RolloutDraft progress) {
         return policy.failureAction() != FailureAction.CONTINUE && (underWay(progress)
                 || switch (progress.rollout().getPauseCause()) {
@@ -132,7 +136,10 @@ final class RolloutRound {
                 });
     }
 
-    /** Turns back if the policy says so and there is something to go back to, and that is the answer; else it is paused. */
+    /**
+     * Returns the rollback if the policy requires one and a target revision exists. Otherwise pauses the rollout and
+     * returns empty.
+     */
     private Optional<Rollout> giveUp(PauseCause cause, String why, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
         boolean back = policy.failureAction() == FailureAction.ROLLBACK
@@ -161,7 +168,7 @@ final class RolloutRound {
         return nowMillis >= deadline;
     }
 
-    /** Of the first slot that is in work or has failed what it waits for, in the words that its task has for it. */
+    /** Describes what the first in-progress or failed slot is waiting for, using its task's status message. */
     private String whatIsMissing(RolloutDraft progress) {
         return moves.stream()
                 .filter(move -> move.dirty() || progress.inWork(move.number()))
@@ -178,14 +185,20 @@ final class RolloutRound {
                 .orElse("");
     }
 
-    /** Why the new task can't start, if a task of a removed service still uses its data. The old task serves meanwhile. */
+    /**
+     * Returns the reason why the new task cannot start, if a task of a removed service still uses its data. The old
+     * task keeps serving meanwhile.
+     */
     private Optional<String> waitsForData(SlotTransition move) {
         return move.successor().flatMap(fence::blockerOf).map(fence::describe);
     }
 
-    // ---- slots in work
+    // ---- slots in progress
 
-    /** Moves on the slots that were begun. While it is paused nothing that serves is stopped any more. */
+    /**
+     * Advances the started slots. While the rollout is paused, no further serving task is stopped to make way for a new
+     * one.
+     */
     private void moveOn(RolloutDraft progress, Plan.Draft plan) {
         boolean goesOn = underWay(progress);
         DisruptionBudget budget =
@@ -211,15 +224,18 @@ final class RolloutRound {
         }
     }
 
-    /** An old task that does not run is not worth an extra one beside it: it goes when the new one is prepared. */
+    /**
+     * True if the slot is updated start-first. An old task that is not running does not justify an extra task, and is
+     * stopped as soon as the new one is prepared.
+     */
     private static boolean startsBeside(SlotTransition move, SlotProgress.Builder slot) {
         return move.dirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
                 && (move.running() || move.runsBeside());
     }
 
     /**
-     * The slot has its lane but no new task on its way: that one was lost with its node before the swap, or failed and a try is due
-     * before the slot serves, or a resume took it away.
+     * Restarts a slot that has a lane but no new task. That happens if the new task was lost with its node before the
+     * swap, failed and must be retried before the slot serves, or was removed by a resume.
      */
     private void beginAgainIfDue(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
         boolean missing = move.dirty() || (slot.getRetryClockMillis() > 0 && move.endedForGood());
@@ -233,10 +249,10 @@ final class RolloutRound {
         }
     }
 
-    /** Returns whether a task that runs is told to stop to make way. */
+    /** Performs a stop-first swap if possible. Returns true if a running task is asked to stop. */
     private boolean swap(SlotTransition move, boolean goesOn, boolean mayStop, SlotProgress.Builder slot,
             Plan.Draft plan) {
-        // An old task whose node was lost may be back beside a new one that has taken over meanwhile.
+        // An old task whose node was lost may reappear alongside a new task that has taken over meanwhile.
         boolean swap = slot.getGood() || (goesOn && move.readyToSwap() && waitsForData(move).isEmpty()
                 && (mayStop || !move.running()));
         boolean stops = false;
@@ -252,7 +268,10 @@ final class RolloutRound {
         return stops;
     }
 
-    /** The new task runs beside the old one, and takes over when it is good. Returns whether it is told to. */
+    /**
+     * Advances a start-first slot: the new task runs alongside the old one and takes over once it is healthy. Returns
+     * true if this call starts the new task.
+     */
     private boolean startBeside(SlotTransition move, SlotProgress.Builder slot, boolean mayDouble, RolloutDraft progress,
             Plan.Draft plan) {
         Task successor = move.successor().orElseThrow();
@@ -270,14 +289,18 @@ final class RolloutRound {
                 plan.desire(successor, TaskState.TASK_STATE_RUNNING);
                 return true;
             }
-            // An earlier rollout placed it to take over from the old one.
+            // An earlier rollout placed the successor to take over the old task's resources, so both cannot run
+            // together.
             plan.takeBack(successor);
             create(move, plan);
         }
         return false;
     }
 
-    /** A pause leaves alone what is between two tasks, and takes back what only was prepared. */
+    /**
+     * Cancels tasks that were only prepared, because the rollout is paused. Slots in the middle of a swap are left
+     * alone.
+     */
     private void takeBack(RolloutDraft progress, Plan.Draft plan) {
         for (SlotTransition move : moves) {
             if (move.dirty() && move.preparedAhead().isPresent()) {
@@ -294,9 +317,10 @@ final class RolloutRound {
     }
 
     /**
-     * A task that was prepared ahead of the slot's turn must not start when its predecessor ends by itself, past lanes and stages and
-     * with nobody who watches it: it goes, and the restart policy deals with the old one. What that made in place of a lost task stays, also where it
-     * happens to be what the current revision wants.
+     * Removes a task that was prepared ahead for a slot that has not started. Otherwise the task would start when its
+     * predecessor terminates on its own, bypassing lanes, stages and monitoring. The restart policy handles the old
+     * task instead. A task that the restart policy created to replace a lost task stays, even if it happens to match
+     * the current revision.
      */
     private static void takeBackUnbegun(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
         if (move.dirty() && !progress.begun(move.number()) && !move.lost()) {
@@ -308,7 +332,7 @@ final class RolloutRound {
 
     // ---- lanes
 
-    /** Gives free lanes to the slots whose turn it is. A stage that is not passed limits how many are begun. */
+    /** Assigns free lanes to the next slots. A stage that has not been passed limits how many slots start. */
     private void handOut(RolloutDraft progress, Plan.Draft plan) {
         long occupied = moves.stream().filter(move -> occupiesLane(move, progress)).count();
         long free = Math.min(policy.lanes() - occupied, new Stages(policy, nowMillis).left(progress));
@@ -352,7 +376,10 @@ final class RolloutRound {
                 || (slot.get().getSettledClockMillis() > 0 && move.successor().isEmpty());
     }
 
-    /** Makes the new task, unless there is one already. An old task that does not serve is not waited for. */
+    /**
+     * Starts the slot and creates its new task, unless one exists. Old tasks that are not serving are shut down
+     * immediately.
+     */
     private void begin(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
         SlotProgress.Builder slot = progress.begin(move.number(), nowMillis, deadline(move));
         order.decide(move, slot);
@@ -366,7 +393,7 @@ final class RolloutRound {
         }
     }
 
-    /** Prepares the tasks of the slots whose turn comes next, so that each turn begins with the swap. */
+    /** Prepares the tasks of the slots that are updated next, so that each update can begin with the swap. */
     private void prepareAhead(RolloutDraft progress, Plan.Draft plan) {
         if (!policy.preparesAhead()) {
             return;
@@ -395,9 +422,9 @@ final class RolloutRound {
         return nowMillis + move.graceMillis() + policy.startDeadlineMillis() + policy.minHealthyMillis();
     }
 
-    // ---- the end
+    // ---- completion
 
-    /** Every slot is on the new revision and done. */
+    /** True if every slot is on the new revision and none is in progress. */
     private boolean moved(RolloutDraft progress) {
         return moves.stream().noneMatch(move -> move.dirty() || progress.inWork(move.number()));
     }

@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** How a rollout comes to be under way: for the first time, as a rollback, or again after a pause. */
+/**
+ * Builds rollouts that enter the in-progress state: a new update, a rollback, or a rollout that resumes after a pause.
+ */
 final class RolloutStart {
 
     static final String IN_PROGRESS = "update in progress";
@@ -27,9 +29,9 @@ final class RolloutStart {
     private RolloutStart() {}
 
     /**
-     * The rollout of what is dirty to the service's current revision; empty if there is nothing to do. A slot that the rollout which
-     * this one replaces left between its old and its new task, so that nothing runs in it, is in work from the start: with the lane
-     * that it occupies the limit of the update holds across updates.
+     * Builds the rollout of all dirty slots to the service's current revision; empty if there is nothing to do. A slot
+     * that the replaced rollout left in the middle of a swap, with no running task, is in progress from the start. It
+     * occupies a lane, so that the parallelism limit holds across updates.
      */
     static Optional<Rollout> begun(ClusterState state, Service service, List<SlotTransition> moves,
             Optional<Rollout> replaced, long nowMillis) {
@@ -55,10 +57,11 @@ final class RolloutStart {
     }
 
     /**
-     * The rollout back to an older revision. What began before the way back stays known as the beginning: it is the same story.
+     * Builds the rollout back to an older revision. After an automatic rollback the caller restores the update's start
+     * time, because both count as one operation.
      *
-     * @param back the service as it is when that revision is its current one
-     * @param replaced the rollout that is turned back, or ended before
+     * @param rolledBack the service with the target as its current revision
+     * @param replaced the rollout that is being rolled back, or that ended earlier
      */
     static Rollout backTo(ClusterState state, Service service, Service back, Optional<Rollout> replaced,
             String message, long nowMillis) {
@@ -78,8 +81,8 @@ final class RolloutStart {
     }
 
     /**
-     * A paused rollout goes on with its counters anew: failures so far are forgiven, and the ratio is of all slots that can fail from
-     * now on, those that are still to be moved and those that were begun. What failed is tried again at once.
+     * Resumes a paused rollout with its counters reset. Earlier failures no longer count, and the failure ratio refers
+     * to all slots that can still fail: the remaining slots and the started ones. Failed slots are retried immediately.
      */
     static Rollout forgiven(ClusterState state, Service service, Rollout rollout, long nowMillis) {
         List<SlotTransition> moves = SlotTransition.allOf(state, service);
@@ -108,7 +111,7 @@ final class RolloutStart {
                 .build();
     }
 
-    /** A paused rollout goes on with everything that it knows. */
+    /** Resumes a paused rollout with all its recorded progress. */
     static Rollout goingOn(Rollout rollout, UpdatePolicy policy, long nowMillis) {
         boolean rollback = RolloutStates.rollback(rollout);
         return underWay(rollout.toBuilder(), policy, nowMillis)

@@ -11,14 +11,13 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * The states in which a rollout no longer goes on by itself, in Docker's words; where Docker calls a rollback
- * an update, it is called a rollback here.
+ * Pauses or completes a rollout. The messages use Docker's wording, except that a rollback is called a rollback where
+ * Docker calls it an update.
  */
 final class RolloutTransitions {
 
     private RolloutTransitions() {}
 
-    /** Pauses it. */
     static void pause(Rollout.Builder rollout, PauseCause cause, String why, Timestamp now) {
         boolean rollback = rollback(rollout);
         rollout.setState(rollback
@@ -50,7 +49,7 @@ final class RolloutTransitions {
         return "without progress for " + duration(millis) + (why.isEmpty() ? "" : ": " + why);
     }
 
-    /** As a user writes it: {@code 10m}, {@code 1m30s}. */
+    /** Formats a duration as a user would write it, such as {@code 10m} or {@code 1m30s}. */
     static String duration(long millis) {
         return Duration.ofMillis(millis).toString().substring(2).toLowerCase(Locale.ROOT);
     }

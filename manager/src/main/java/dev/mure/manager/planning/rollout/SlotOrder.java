@@ -10,7 +10,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig.Order;
 import java.util.Optional;
 
-/** Whether a slot's old task is stopped before the new one starts, or the new one starts beside it. */
+/** Chooses a slot's update order: stop-first, or start-first with the new task running alongside the old one. */
 final class SlotOrder {
 
     private final ClusterState state;
@@ -23,7 +23,10 @@ final class SlotOrder {
         this.wanted = wanted;
     }
 
-    /** Notes the order for a slot that takes a lane. With AUTO it is start-first where there is room for both tasks and no data to share. */
+    /**
+     * Records the order for a slot that gets a lane. AUTO chooses start-first if there is capacity for both tasks and
+     * they would share no data.
+     */
     void decide(SlotTransition move, SlotProgress.Builder slot) {
         slot.clearOrderReason();
         switch (wanted) {
@@ -37,7 +40,7 @@ final class SlotOrder {
         }
     }
 
-    /** Whether a new task that was to run beside the old one found no place, and AUTO allows the other order. */
+    /** True if a new task that was to start first is unschedulable, and AUTO allows falling back to stop-first. */
     boolean mustStopFirst(Task successor) {
         return wanted == Order.AUTO && successor.getNodeId().isEmpty() && !successor.getStatus().getError().isEmpty();
     }

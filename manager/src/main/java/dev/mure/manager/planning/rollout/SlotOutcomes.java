@@ -13,7 +13,10 @@ import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
 
-/** Notes what became of the slots of a rollout: whose new task is good, failed, is late, or is to be tried again. */
+/**
+ * Records the outcomes of a rollout's slots: whether each new task is healthy, has failed, is overdue or must be
+ * retried.
+ */
 final class SlotOutcomes {
 
     private final ClusterState state;
@@ -30,7 +33,7 @@ final class SlotOutcomes {
         this.nowMillis = nowMillis;
     }
 
-    /** Notes all; returns the first task whose failure counts for the first time. */
+    /** Records the outcomes of all slots. Returns the first task whose failure is newly counted. */
     Optional<Task> note(List<SlotTransition> moves, RolloutDraft progress, Plan.Draft plan) {
         Optional<Task> blamed = Optional.empty();
         for (SlotTransition move : moves) {
@@ -67,7 +70,10 @@ final class SlotOutcomes {
         return blamed;
     }
 
-    /** The new task of a slot that was given up while the old one serves. The next try makes another. */
+    /**
+     * Cancels the new task of a slot that was given up on while its old task still serves. The retry creates another
+     * task.
+     */
     private static void takeBackIfGivenUp(SlotTransition move, SlotProgress.Builder slot, Plan.Draft plan) {
         boolean givenUp = slot.getSettledClockMillis() > 0 && !slot.getGood();
         if (givenUp && move.dirty() && !move.serving().isEmpty()) {
@@ -76,8 +82,9 @@ final class SlotOutcomes {
     }
 
     /**
-     * Every slot that is moved, and every task of the wanted revision that was to start since the rollout began, in a slot that was
-     * added meanwhile, say. What ran before and was never touched is none of its business.
+     * True if the terminated task is relevant to the rollout. That covers every slot being updated, and every task of
+     * the target revision that was due to start since the rollout began, for example in a slot added meanwhile. Tasks
+     * that ran earlier and were never touched are ignored.
      */
     private static boolean concerned(SlotTransition move, Task ended, RolloutDraft progress) {
         long ran = ended.getStatus().getRunningClockMillis();
@@ -85,7 +92,7 @@ final class SlotOutcomes {
                 || ran >= progress.rollout().getStartedClockMillis();
     }
 
-    /** Counts once per slot; says whether this is that once. */
+    /** Counts a failure, at most once per slot. Returns true if this call counted it. */
     private boolean count(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
         slot.setGood(false);
         if (!slot.getFailedTaskId().isEmpty()) {
@@ -97,9 +104,9 @@ final class SlotOutcomes {
     }
 
     /**
-     * A slot settles when its new task is good or has failed. If that one failed while the old one was still to serve, the slot
-     * settles only when it does serve: an earlier swap may have left it between two tasks. A failure that is not counted settles
-     * nothing.
+     * Settles a slot whose new task is healthy or has failed. If the new task failed while the old one was supposed to
+     * serve, the slot settles only once a task is actually running, because an earlier swap may have left it without
+     * one. A tolerated failure does not settle the slot.
      */
     private void settleIfDone(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
         boolean retries = slot.getRetryClockMillis() > 0 && move.dirty();
@@ -127,7 +134,7 @@ final class SlotOutcomes {
         return task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
     }
 
-    /** Running, and healthy, for as long as the policy wants. */
+    /** Settles the slot once its task has been running and healthy for the policy's min-healthy time. */
     private void settleWhenGood(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
         long goodAt = Math.max(slot.getStartedClockMillis(), task.getStatus().getRunningClockMillis())
                 + MinHealthy.millis(state, policy.config(), task);
@@ -140,7 +147,10 @@ final class SlotOutcomes {
         progress.gotOn(goodAt, policy);
     }
 
-    /** Whether the slot's time is over. One that only waits for its turn to stop the old task is not late. */
+    /**
+     * True if the slot's deadline has passed. A slot that only waits for the disruption budget to stop its old task is
+     * not overdue.
+     */
     private boolean late(SlotTransition move, SlotProgress.Builder slot, Plan.Draft plan) {
         boolean waitsForTheBudget =
                 slot.getOrder() != UpdateConfig.Order.START_FIRST && move.readyToSwap() && move.running();
@@ -151,7 +161,7 @@ final class SlotOutcomes {
         return nowMillis >= slot.getDeadlineClockMillis();
     }
 
-    /** The slot counts as failed. Where the old task serves, another new one is tried later. */
+    /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */
     private Optional<Task> giveUp(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress) {
         Task late = move.successor().orElseGet(() -> move.slot().tasks().getLast());
         String error = late.getStatus().getError().isEmpty()

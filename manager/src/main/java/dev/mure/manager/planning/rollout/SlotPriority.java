@@ -8,14 +8,14 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * In which order slots get their lanes: those that do not run first, then those that must leave their node anyway, then by number; those to
- * be tried again come last.
+ * Defines the order in which slots get lanes: slots that are not running first, then slots that must leave their node
+ * anyway, then by number. Retries come last.
  */
 public final class SlotPriority {
 
     private SlotPriority() {}
 
-    /** The numbers of the slots that are still to be begun and can be, as things are now. */
+    /** Returns the numbers of the slots that have not been started and can currently be updated, in priority order. */
     public static List<Integer> ahead(ClusterState state, Service service, Rollout rollout) {
         RolloutDraft progress = new RolloutDraft(rollout);
         return SlotTransition.allOf(state, service)

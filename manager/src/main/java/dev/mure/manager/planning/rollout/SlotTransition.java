@@ -20,7 +20,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** How far a slot is on its way to the current revision. Every step of a rollout asks this of all slots, so it is found out once. */
+/**
+ * A slot's progress toward the current revision. The values are computed once, because every step of a rollout needs
+ * them for all slots.
+ */
 final class SlotTransition {
 
     private static final long DEFAULT_GRACE_MILLIS = 10_000;
@@ -53,21 +56,21 @@ final class SlotTransition {
         running = wanted.stream().anyMatch(task -> TaskStates.running(task) && EffectiveTaskState.holds(state, task));
     }
 
-    /** The slots of a service that can be moved, by number. */
+    /** Returns the service's slots that can be updated, sorted by number. */
     static List<SlotTransition> allOf(ClusterState state, Service service) {
         return allOf(state, service, Slot.existingOf(state, service.getId()));
     }
 
     /**
-     * Those of these slots that can be moved.
+     * Returns those of the given slots that can be updated.
      *
-     * @param slots all that exist
+     * @param slots all existing slots of the service
      */
     static List<SlotTransition> allOf(ClusterState state, Service service, List<Slot> slots) {
         return some(state, service, slots, true);
     }
 
-    /** The others: those that have to wait for their node. */
+    /** Returns the slots that cannot be updated because they must wait for their node. */
     static List<SlotTransition> waitingOf(ClusterState state, Service service, List<Slot> slots) {
         return service.hasGlobal() ? some(state, service, slots, false) : List.of();
     }
@@ -82,8 +85,9 @@ final class SlotTransition {
     }
 
     /**
-     * A slot that is bound to a node has to wait until that node takes tasks again; nobody waits for it. Where the new task was
-     * told to run already, the node needs to take none.
+     * True if the slot can be updated. A slot that is pinned to a node must wait until that node accepts tasks again,
+     * and does not block the rollout meanwhile. If the new task already has desired state RUNNING, the node only needs
+     * to be ready.
      */
     private static boolean movable(ClusterState state, CurrentSpec target, Slot slot) {
         String bound = slot.tasks().getLast().getOnlyNodeId();
@@ -97,8 +101,8 @@ final class SlotTransition {
     }
 
     /**
-     * Whether the task is to take the place of one of the same revision that has to leave its node: the new node may happen to be one
-     * that the current spec asks for. As long as no rollout is under way that is none of a rollout's business.
+     * True if the task replaces an evicted task of the same revision. The new node may happen to satisfy the current
+     * spec, but while no rollout is in progress the eviction must not count as an update.
      */
     private boolean evicts(CurrentSpec target, List<Task> wanted, Task task) {
         return wanted.stream()
@@ -118,10 +122,11 @@ final class SlotTransition {
     }
 
     /**
-     * Beside the task that was told to run (the one that is seen running, if there are two) nothing is needed but a new task on its
-     * way to replace it: neither one of a revision that is wanted no more nor, if it is clean itself, any other. Only the move off
-     * a node that it must leave is prepared beside it as well, by a task of the same spec; where a rollout moves the slot
-     * anyway, such a task is kept only if it runs already.
+     * True if the other task is not needed next to the primary task, which is the one with desired state RUNNING (of
+     * two, the one observed running). Only a new task that will replace the primary is needed, so tasks of an outdated
+     * revision are superfluous, and so is every other task if the primary is clean. The exception is a successor with
+     * the same spec for an eviction; if a rollout replaces the slot anyway, that successor is kept only if it is
+     * already running.
      */
     private static boolean superfluous(ClusterState state, CurrentSpec target, Task told, Task other,
             boolean rolling) {
@@ -148,72 +153,83 @@ final class SlotTransition {
         return slot;
     }
 
-    /** Wanted tasks of other revisions. */
+    /** Returns the desired tasks of other revisions. */
     List<Task> old() {
         return old;
     }
 
-    /** Tasks that were prepared for nothing: another task runs in the slot, and they are not what it shall become. */
+    /**
+     * Returns the tasks that were prepared needlessly: another task runs in the slot, and they are not its intended
+     * replacement.
+     */
     List<Task> superfluous() {
         return superfluous;
     }
 
-    /** Whether the slot is not on the current revision yet. One that ended for good counts by the task that was its last. */
+    /**
+     * True if the slot is not on the current revision yet. A permanently terminated slot is judged by its last task.
+     */
     boolean dirty() {
         return dirty;
     }
 
-    /** The new task, if one is on its way or in place. */
+    /** Returns the new task, if one is starting or running. */
     Optional<Task> successor() {
         return successor;
     }
 
-    /** New tasks that ended although they are wanted. A restart takes that wish away, so each is seen so once. */
+    /**
+     * Returns the new tasks that terminated while still desired. Each is returned in one round only, because the
+     * restart planner then shuts it down.
+     */
     List<Task> endedSuccessors() {
         return fresh.isEmpty() ? List.of() : fresh.stream().filter(TaskStates::ended).toList();
     }
 
-    /** Old tasks that may be at work. */
+    /** Returns the old tasks that may be serving. */
     List<Task> serving() {
         return serving;
     }
 
-    /** Whether nobody can say if any of the old tasks still runs. */
+    /** True if all old tasks are lost, so it is unknown whether any of them still runs. */
     boolean lost() {
         return old.stream().allMatch(task -> EffectiveTaskState.lost(state, task));
     }
 
-    /** Whether a task of the slot is seen running. */
+    /** True if a task of the slot is observed running. */
     boolean running() {
         return running;
     }
 
-    /** The new task where it is only prepared, beside an old one that serves. */
+    /** Returns the new task if it is only prepared while an old task serves. */
     Optional<Task> preparedAhead() {
         return serving.isEmpty()
                 ? Optional.empty()
                 : successor.filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY);
     }
 
-    /** Whether the new task was told to run while an old one serves. */
+    /** True if the new task has desired state RUNNING while an old task serves. */
     boolean runsBeside() {
         return !serving.isEmpty() && successor
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .isPresent();
     }
 
-    /** Whether the slot is on the current revision, and its task waits for the end of a restart delay. */
+    /** True if the slot is on the current revision and its task is waiting for a restart delay. */
     boolean waitsForRestart() {
         return old.isEmpty() && successor.filter(
                 task -> task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY).isPresent();
     }
 
-    /** Whether the new task waits for the registry of its image while the old one serves: that costs nobody anything. */
+    /** True if the new task waits for its image's registry while the old task serves, which causes no disruption. */
     boolean waitsForRegistry() {
         return !serving.isEmpty() && successor.filter(EffectiveTaskState::waitsForRegistry).isPresent();
     }
 
-    /** How long the tasks that have to stop may take for it, the time included in which nodes stop passing connections on to them. */
+    /**
+     * Returns the time that the old tasks may take to stop, including the time until nodes have stopped forwarding
+     * connections to them.
+     */
     long graceMillis() {
         boolean stops = !serving.isEmpty() || slot.tasks().stream().anyMatch(task -> HeldStops.isHeld(state, task));
         long held = stops ? state.service(slot.id().serviceId()).map(HeldStops::longestMillis).orElse(0L) : 0;
@@ -227,26 +243,26 @@ final class SlotTransition {
                 .orElse(0);
     }
 
-    /** Whether nobody will ever run the slot again, so nothing is to be waited for. */
+    /** True if the slot has no desired task and will not be restarted, so there is nothing to wait for. */
     boolean endedForGood() {
         return slot.wanted().isEmpty();
     }
 
     /**
-     * Whether the old task can be told to stop: the new one is prepared, and nothing else of the slot is still stopping, so that the
-     * new one can start the moment the old one has ended.
+     * True if the old task can be asked to stop: the new task is prepared and no other task of the slot is still
+     * stopping, so the new task can start as soon as the old one has terminated.
      */
     boolean readyToSwap() {
         return successor.filter(task -> !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY))
                 .isPresent() && alone();
     }
 
-    /** Whether the new task can be told to run beside the old one, so that never more than these two are at work. */
+    /** True if the new task can be started alongside the old one without more than these two tasks being active. */
     boolean readyToRunBeside() {
         return serving.size() < 2 && alone();
     }
 
-    /** Whether nothing of the slot is stopping, or about to be told to. */
+    /** True if no task of the slot is stopping or about to be stopped. */
     private boolean alone() {
         return superfluous.isEmpty() && slot.nothingStops(state);
     }

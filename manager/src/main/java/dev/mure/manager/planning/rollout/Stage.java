@@ -9,16 +9,17 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A number of done slots after which a rollout pauses by plan. A canary is the first of them, which may be passed by itself.
+ * A planned pause of a rollout after a number of finished slots. A canary is the first stage, and may be passed
+ * automatically.
  *
  * @param cause CANARY, STAGE or STEP
  */
 public record Stage(int slots, PauseCause cause) {
 
     /**
-     * Those that a rollout still comes to, the nearest first.
+     * Returns the stages that the rollout has not passed yet, nearest first.
      *
-     * @param total slots of the service, what percentages refer to
+     * @param total the number of slots of the service, to which percentages refer
      */
     public static List<Stage> ahead(RolloutOrBuilder rollout, UpdateConfig policy, int total) {
         List<Stage> stages = new ArrayList<>();

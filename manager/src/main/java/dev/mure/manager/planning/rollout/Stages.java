@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Where a rollout pauses by plan: after its canary, after the stages of its policy, after the steps that somebody asked for. A stage
- * is reached when so many slots were begun, all of them are done, and the last one has been watched for the monitor time.
+ * Implements a rollout's planned pauses: after its canary, after the stages of its policy, and after the steps that a
+ * user requested. A stage is reached when its number of slots has been started, all of them have settled, and the last
+ * one has been monitored for the monitor time.
  */
 final class Stages {
 
@@ -22,17 +23,17 @@ final class Stages {
         this.nowMillis = nowMillis;
     }
 
-    /** How many more slots may be begun before the next stage. */
+    /** Returns how many more slots may start before the next stage. */
     long left(RolloutDraft progress) {
         return next(progress.rollout()).map(stage -> Math.max(0L, (long) stage.slots() - progress.begun()))
                 .orElse(Long.MAX_VALUE);
     }
 
     /**
-     * Pauses the rollout at a stage that is reached, as long as there is more to come. A canary that has to be watched for a set time
-     * is passed after it.
+     * Pauses the rollout at a stage that has been reached, unless no slots remain. A canary with a wait time is passed
+     * automatically after that time.
      *
-     * @return when to look again, if it is watched until then
+     * @return the time of the next check, if the stage is being monitored until then
      */
     OptionalLong pauseOrPass(ClusterState state, List<SlotTransition> moves, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
@@ -41,7 +42,7 @@ final class Stages {
                 && moves.stream().noneMatch(move -> progress.inWork(move.number()))
                 && moves.stream().anyMatch(SlotTransition::dirty);
         if (!reached) {
-            // A canary that is watched may have grown with the service.
+            // A canary that is being monitored may have grown because the service was scaled up.
             rollout.clearCanaryUntilClockMillis();
             return OptionalLong.empty();
         }
@@ -65,7 +66,7 @@ final class Stages {
         return OptionalLong.empty();
     }
 
-    /** Everything up to so many slots is passed. */
+    /** Marks all stages up to the given number of slots as passed. */
     static void pass(Rollout.Builder rollout, int slots) {
         rollout.setReleasedSlots(Math.max(rollout.getReleasedSlots(), slots)).clearCanaryUntilClockMillis();
         if (rollout.getStepUntilSlots() <= slots) {

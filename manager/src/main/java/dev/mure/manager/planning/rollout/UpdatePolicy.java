@@ -9,10 +9,10 @@ import dev.mure.v1.Service;
 import dev.mure.v1.UpdateConfig;
 
 /**
- * An UpdateConfig in the terms of the rules, for a service of a certain size.
+ * An {@code UpdateConfig} resolved to the values that the rollout rules use, for a service of a given size.
  *
- * @param slots what percentages refer to
- * @param drainMillis how long an old task may go on serving: its shutdown delay and its drain period
+ * @param slots the number of slots, to which percentages refer
+ * @param drainMillis the time for which an old task may keep serving: its shutdown delay plus its drain period
  */
 public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
 
@@ -23,7 +23,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
                 ShutdownDelay.millis(service) + StateTime.millis(service.getEndpoint().getDrainPeriod()));
     }
 
-    /** How many slots may be in work at once. */
+    /** Returns the maximum number of slots in progress concurrently. */
     int lanes() {
         return DisruptionBudget.lanes(config.getParallelism(), slots);
     }
@@ -36,12 +36,12 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return MinHealthy.monitorMillis(config);
     }
 
-    /** How long the rollout watches after a settled slot before it may complete. */
+    /** Returns how long the rollout keeps monitoring after a slot has settled before it may complete. */
     long watchMillis() {
         return delayMillis() >= monitorMillis() ? delayMillis() + 1_000 : monitorMillis();
     }
 
-    /** How long a new task may have to run until it is good. */
+    /** Returns the maximum time that a new task must run before it counts as healthy. */
     long minHealthyMillis() {
         return MinHealthy.mostMillis(config);
     }
@@ -50,13 +50,16 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return DisruptionBudget.startDeadlineMillis(config);
     }
 
-    /** Never shorter than what a single slot may take. */
+    /** Returns the configured progress deadline, but at least the time that a single slot may take. */
     long progressDeadlineMillis() {
         return Math.max(orDefault(config.getProgressDeadline(), DEFAULT_PROGRESS_MILLIS),
                 startDeadlineMillis() + minHealthyMillis());
     }
 
-    /** State time by which the next slot has to be good, if the rollout got on at that one. */
+    /**
+     * Returns the state time by which the next slot must become healthy, if the rollout last made progress at the given
+     * time.
+     */
     public long progressDeadline(long atMillis) {
         return atMillis + drainMillis + progressDeadlineMillis();
     }
@@ -65,12 +68,15 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return config.getFailureAction();
     }
 
-    /** Strictly more than the ratio, in single precision like the config's. */
+    /**
+     * True if the share of failed slots is strictly greater than the maximum ratio. Compares in single precision, like
+     * the config value.
+     */
     boolean tooMany(int failed, int slotsToMove) {
         return (float) failed / Math.max(1, slotsToMove) > config.getMaxFailureRatio();
     }
 
-    /** New tasks are prepared ahead of their turn where each takes the place of an old one. */
+    /** True for stop-first updates, in which new tasks are prepared before their slots get a lane. */
     boolean preparesAhead() {
         return switch (config.getOrder()) {
             case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> true;
@@ -78,7 +84,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         };
     }
 
-    /** How long the canary is watched before it is promoted by itself; 0 = until somebody says so. */
+    /** Returns how long the canary is monitored before it is promoted automatically; 0 if a user must promote it. */
     long canaryWaitMillis() {
         return StateTime.millis(config.getCanaryWait());
     }

@@ -12,21 +12,22 @@ import dev.mure.v1.Task;
 import java.util.List;
 import java.util.Optional;
 
-/** What nodes have left for tasks: eligibility, constraints, reservations, ports of the host. */
+/** Checks whether nodes can accept tasks, considering eligibility, constraints, reservations and host ports. */
 public final class ClusterCapacity {
 
     private ClusterCapacity() {}
 
-    /** The nodes that come into question for tasks at all, by id: those with an agent. */
+    /** Returns the nodes that can run tasks at all, which are those with an agent, sorted by id. */
     public static List<Node> candidates(ClusterState state) {
         return state.nodes().stream().filter(Node::hasDescription).toList();
     }
 
     /**
-     * Why a task of that revision can't run beside an old one that goes on running, anywhere in the cluster; empty if it can. If the
-     * new task is placed already, only its node counts, and its room is its own.
+     * Returns the reason why no node can run a task of the revision while the old task keeps running; empty if a node
+     * can. If the new task is already placed, only its node is checked, and the task's own reservation counts as
+     * available.
      *
-     * @param old the task that keeps its place, ports and reservations meanwhile
+     * @param old the task that keeps its node, ports and reservations meanwhile
      */
     public static Optional<String> missingBeside(ClusterState state, Service service, Revision revision, Task old) {
         Optional<Task> successor = placedAfter(state, old);
@@ -49,7 +50,10 @@ public final class ClusterCapacity {
         return Optional.of(obstacles.reasons());
     }
 
-    /** Whether a task that is placed can run where it is beside the others of its slot. It may have been meant to take over from them. */
+    /**
+     * True if a placed task can run on its node alongside the other tasks of its slot. It may have been placed on the
+     * assumption that it takes over their resources.
+     */
     public static boolean hasRoomBeside(ClusterState state, Task placed) {
         ResourceDemand demand = state.demandOf(placed);
         return demand.equals(ResourceDemand.NONE) || state.node(placed.getNodeId()).map(node -> {

@@ -13,9 +13,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The nodes on which tasks of a revision fail again and again, as where a file is missing or a disk is full: five times in five
- * minutes, as in Docker. Others are better for the next task. It is read off the history of the slots; where that is too short, the row
- * of restarts says how often a slot failed whose tasks all ended there.
+ * Finds the nodes on which tasks of a revision fail repeatedly, for example because a file is missing or a disk is
+ * full. As in Docker, the threshold is five failures in five minutes. The scheduler prefers other nodes for the next
+ * task.
+ *
+ * <p>Failures are counted from the slots' task history. If the history is too short and all of a slot's failed tasks
+ * were on one node, the slot's count of consecutive restarts supplies the rest.
  */
 public final class FailingNodes {
 
@@ -24,12 +27,12 @@ public final class FailingNodes {
 
     private FailingNodes() {}
 
-    /** Their ids. */
+    /** Returns the ids of the failing nodes. */
     public static Set<String> of(ClusterState state, String serviceId, long revision, long nowMillis) {
         Map<Integer, List<Task>> failedBySlot = new HashMap<>();
         long login = RestartDelay.loginVersion(state, serviceId, revision);
         for (Task task : state.tasksOfService(serviceId)) {
-            // What a registry refused to an earlier login says nothing of the node.
+            // An image failure under an earlier registry login is no evidence against the node.
             boolean outdated = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE
                     && task.getStatus().getVersion() < login;
             if (task.getRevision() == revision && failed(task) && !outdated
@@ -56,7 +59,7 @@ public final class FailingNodes {
         return failing;
     }
 
-    /** By itself, before or after it ran. */
+    /** True if the task failed on its own, before or after it started running. */
     public static boolean failed(Task task) {
         return switch (task.getStatus().getState()) {
             case TASK_STATE_FAILED, TASK_STATE_REJECTED -> true;

@@ -28,19 +28,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What one node has left, while tasks are placed one after another. Where tasks of a slot follow one another on the node, the slot
- * counts with what they need at once.
+ * Tracks one node's free capacity while tasks are placed one after another. If the tasks of a slot run sequentially on
+ * the node, the slot counts only with its peak demand.
  */
 public final class NodeCapacity {
 
     private final ClusterState state;
     private final Node node;
     private final NodeLoad load;
-    /** By network; only where somebody asked. */
+    /** The address allocators by network id, created lazily. */
     private final Map<String, TaskAddressAllocator> addresses = new HashMap<>();
     private final Map<HostPort, Integer> uncountedHolders = new HashMap<>();
     private final Set<HostPort> justTaken = new HashSet<>();
-    /** How many more of it there are than the load says; less than none where tasks were just placed. */
+    /** Corrections to the free amounts that the node's load implies; negative where tasks were just placed. */
     private final Map<CountedResource, Long> uncounted = new HashMap<>();
     private final Set<String> namesJustTaken = new HashSet<>();
     private long nanoCpus;
@@ -86,9 +86,9 @@ public final class NodeCapacity {
     }
 
     /**
-     * What keeps a task from this node.
+     * Returns the first reason why this node cannot accept the task.
      *
-     * @param takenOver what it gets from tasks of its slot that end before it starts
+     * @param takenOver the resources that the task inherits from tasks of its slot that terminate before it starts
      */
     public Optional<PlacementFailure> obstacle(TaskRequirements needs, ResourceDemand takenOver) {
         if (!takesTasks()) {
@@ -110,12 +110,15 @@ public final class NodeCapacity {
         return hasAddresses(needs) ? Optional.empty() : Optional.of(PlacementFailure.ADDRESS);
     }
 
-    /** Whether the node could take such tasks if it were empty: the part of {@link #obstacle} that placing tasks does not change. */
+    /**
+     * True if the node could accept such tasks if it were empty. Covers the checks of {@link #findFailure} that placing
+     * tasks does not affect.
+     */
     public boolean suits(TaskRequirements needs) {
         return takesTasks() && lastingObstacle(needs).isEmpty();
     }
 
-    /** What would keep such tasks away even if the node were in use and empty. */
+    /** Returns the reason why the node would reject such tasks even if it were active and empty. */
     public Optional<PlacementFailure> lastingObstacle(TaskRequirements needs) {
         if (!needs.constraints().metBy(node)) {
             return Optional.of(PlacementFailure.CONSTRAINTS);
@@ -134,7 +137,7 @@ public final class NodeCapacity {
         return needs.networks().stream().flatMap(network -> network.on(node).stream());
     }
 
-    /** What the networks of such tasks have against this node. */
+    /** Describes the problems that the task's networks have on this node. */
     public List<String> networkTroubles(TaskRequirements needs) {
         List<String> lasting = hindrances(needs).map(RequiredNetwork.Hindrance::words).distinct().toList();
         return lasting.isEmpty()
@@ -146,7 +149,7 @@ public final class NodeCapacity {
                 : lasting;
     }
 
-    /** The other part of it. */
+    /** True if the task fits. Covers the checks of {@link #findFailure} that {@link #isSuitable} omits. */
     public boolean hasRoom(TaskRequirements needs, ResourceDemand takenOver) {
         return hasResources(needs, takenOver) && hasPorts(needs, takenOver) && hasAll(needs.demand(), takenOver, true)
                 && hasAddresses(needs);
@@ -165,7 +168,7 @@ public final class NodeCapacity {
         return addresses.computeIfAbsent(network.id(), _ -> new TaskAddressAllocator(state, node, network));
     }
 
-    /** What there is too little of for a task; see {@link #obstacle}. */
+    /** Returns the resources of which the node has too little for the task; see {@link #findFailure}. */
     public List<ResourceShortage> shortages(TaskRequirements needs, ResourceDemand takenOver) {
         List<ResourceShortage> shortages = new ArrayList<>();
         if (!suffices(nanoCpus, needs.demand().nanoCpus() - takenOver.nanoCpus())) {
@@ -232,14 +235,14 @@ public final class NodeCapacity {
         return true;
     }
 
-    /** Whether there is room for that, whatever else speaks against the node. */
+    /** True if the demand fits, regardless of any other reason to reject the node. */
     boolean fits(ResourceDemand demand) {
         return suffices(nanoCpus, demand.nanoCpus()) && suffices(memoryBytes, demand.memoryBytes())
                 && demand.ports().stream().noneMatch(port -> isHeld(port, ResourceDemand.NONE))
                 && hasAll(demand, ResourceDemand.NONE, true) && hasAll(demand, ResourceDemand.NONE, false);
     }
 
-    /** Places a task here; says which addresses it gets. */
+    /** Reserves capacity for a task, and returns the addresses allocated to it. */
     public List<NetworkAddress> take(TaskRequirements needs, ResourceDemand takenOver) {
         nanoCpus -= Math.max(0, needs.demand().nanoCpus() - takenOver.nanoCpus());
         memoryBytes -= Math.max(0, needs.demand().memoryBytes() - takenOver.memoryBytes());
@@ -249,7 +252,7 @@ public final class NodeCapacity {
         return needs.networks().stream().map(network -> addressesIn(network).next()).toList();
     }
 
-    /** Leaves a task that is here out of account. */
+    /** Excludes the demand of a task on this node from the node's load. */
     void leaveOut(ResourceDemand demand) {
         nanoCpus += demand.nanoCpus();
         memoryBytes += demand.memoryBytes();
@@ -257,7 +260,10 @@ public final class NodeCapacity {
         count(demand, 1);
     }
 
-    /** What a task that is placed here gets of what nodes declare: certain ones where they have names. */
+    /**
+     * Assigns generic resources to a task that is placed on this node. For named resources, specific instances are
+     * picked.
+     */
     List<GenericResource> give(Task task, TaskRequirements needs) {
         List<GenericResource> given = new ArrayList<>();
         needs.demand().counted().forEach((what, count) -> {
@@ -275,7 +281,7 @@ public final class NodeCapacity {
                     .setDiscreteResourceSpec(DiscreteResource.newBuilder().setKind(kind).setValue(count))
                     .build());
         }
-        // Those of its own slot end before it starts, or there would be no room for it.
+        // Ignore tasks of the same slot: they terminate before this task starts, or it would not have fit.
         Set<GenericResource> held = state.tasksOnNode(node.getId())
                 .stream()
                 .filter(other -> TaskStates.occupies(other) && !isOfSlot(other, task))
@@ -294,7 +300,7 @@ public final class NodeCapacity {
         return some.getSlot() == another.getSlot() && some.getServiceId().equals(another.getServiceId());
     }
 
-    /** A task that asks for no more than it takes over fits even where the node has become smaller. */
+    /** A task that needs no more than it takes over fits even if the node's capacity has shrunk. */
     private static boolean suffices(long left, long more) {
         return more <= 0 || more <= left;
     }

@@ -11,17 +11,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The groups of nodes over which the tasks of a service are to be spread, by what its preferences tell apart: those of the second one lie
- * within those of the first.
+ * The groups of nodes across which a service's tasks are spread, as defined by its placement preferences. The groups of
+ * each preference are nested within those of the preceding one.
  *
- * @param groupOf by preference, then by the node's position: the number of its group
+ * @param groupOf the group number, indexed by preference and then by node position
  */
 record NodeGroups(List<int[]> groupOf) {
 
-    /** How many tasks of the service are in each group. */
+    /** The number of the service's tasks in each group. */
     record Crowds(NodeGroups groups, List<int[]> counts) {
 
-        /** Which of two nodes, named by their positions, is in the emptier group; the largest groups are compared first. */
+        /**
+         * Compares two nodes, given by position, so that the node in the emptier group comes first. The outermost
+         * groups are compared first.
+         */
         int compare(int some, int another) {
             for (int i = 0; i < counts.size(); i++) {
                 int[] groupOf = groups.groupOf.get(i);
@@ -53,10 +56,10 @@ record NodeGroups(List<int[]> groupOf) {
     }
 
     /**
-     * Counts.
+     * Counts the tasks in each group.
      *
-     * @param tasks of the service, by the node's position
-     * @param leaving position of a node that is about to lose one; −1 if none is
+     * @param tasks the number of the service's tasks, by node position
+     * @param leaving the position of a node that is about to lose a task; −1 if there is none
      */
     Crowds count(int[] tasks, int leaving) {
         List<int[]> counts = new ArrayList<>();

@@ -26,10 +26,19 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds the best of the nodes that can take a task: one where its service does not fail again and again, then the one where its slot
- * failed least through no fault of its own, then one of the groups over which its service is to be spread that has fewest tasks of it, then the
- * one with fewest tasks of its service, then with fewest tasks at all, then the node of its predecessor, then the one with the lowest id. The predecessor is about to go and counts nowhere. Tasks placed in the
- * same round count at once, so that a batch spreads.
+ * Picks the best of the nodes that can accept a task. The criteria are, in order:
+ * <ol>
+ * <li>the service does not fail repeatedly on the node;</li>
+ * <li>the fewest infrastructure failures of the task's slot;</li>
+ * <li>the spread group with the fewest tasks of the service;</li>
+ * <li>the fewest tasks of the service;</li>
+ * <li>the fewest tasks overall;</li>
+ * <li>the predecessor's node;</li>
+ * <li>the lowest node id.</li>
+ * </ol>
+ *
+ * <p>The predecessor is about to stop and is not counted. Tasks placed in the same round count immediately, so that a
+ * batch is spread.
  */
 final class NodeRanking {
 
@@ -42,18 +51,27 @@ final class NodeRanking {
     private final Map<String, int[]> liveOfService = new HashMap<>();
     private final Map<Kind, TaskRequirements> needs = new HashMap<>();
     private final Map<Kind, NodeGroups> groups = new HashMap<>();
-    /** The nodes that could take such tasks if they were empty: thousands of tasks don't ask each node anew. */
+    /**
+     * Caches the nodes that could accept such tasks if they were empty, so that thousands of tasks do not each check
+     * every node.
+     */
     private final Map<Kind, List<Candidate>> suitable = new HashMap<>();
-    /** Whether there was a node when the round began. */
+    /** Caches whether any node could accept such tasks at the start of the round. */
     private final Map<Kind, Boolean> hadNode = new HashMap<>();
-    /** What found no node: room only gets less in a round. */
+    /**
+     * The task classes for which no node was found. Capacity only decreases during a round, so they need no further
+     * attempt.
+     */
     private final Set<Kind> withoutNode = new HashSet<>();
     private final Map<Kind, String> reasons = new HashMap<>();
     private final DataLocator data;
     private final RemovalFence fence;
-    /** By task, as it was last looked at, where data binds it: what others of its service take is not unused any more. */
+    /**
+     * The last computed class of each task that data ties to nodes, by task id. Recomputing could give another result,
+     * because data that other tasks of the service have claimed is no longer unused.
+     */
     private final Map<String, Kind> boundKinds = new HashMap<>();
-    /** By task, where there is any. */
+    /** The resources that a task takes over, by task id and node id. Contains only tasks that take over any. */
     private final Map<String, Map<String, ResourceDemand>> takenOverByTask = new HashMap<>();
 
     NodeRanking(ClusterState state, long nowMillis) {
@@ -70,7 +88,7 @@ final class NodeRanking {
         }
     }
 
-    /** Whether it is worth trying to place the task; to be asked before any is placed. */
+    /** True if placing the task may succeed. Must be called before any task is placed. */
     boolean mayPlace(Task task) {
         Kind kind = kindOf(task);
         return hadNode.computeIfAbsent(kind, none -> best(task, kind, Map.of()).isPresent())
@@ -78,14 +96,14 @@ final class NodeRanking {
     }
 
     /**
-     * Where a task goes.
+     * The placement of a task.
      *
-     * @param addresses that it has there in its networks
-     * @param resources what it has of what the node declares
+     * @param addresses the task's addresses in its networks on that node
+     * @param resources the generic resources assigned to the task
      */
     record Seat(String nodeId, List<NetworkAddress> addresses, List<GenericResource> resources) {}
 
-    /** Takes the best node for the task; empty if there is none. */
+    /** Places the task on the best node and reserves capacity there; empty if no node fits. */
     Optional<Seat> place(Task task) {
         Kind kind = kindOf(task);
         Map<String, ResourceDemand> takenOver = takenOver(task);
@@ -99,7 +117,7 @@ final class NodeRanking {
         return best.map(found -> take(found, task, needsOf(kind, task), takenOver));
     }
 
-    /** Why {@link #place} found no node for the task; to be asked when all others are placed. */
+    /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
     String whyNot(Task task) {
         Kind kind = Optional.ofNullable(boundKinds.get(task.getId())).orElseGet(() -> kindOf(task));
         Map<String, ResourceDemand> takenOver = takenOverByTask.getOrDefault(task.getId(), Map.of());
@@ -185,7 +203,7 @@ final class NodeRanking {
         return obstacles.noSuitableNode() + UnschedulableReasons.summary(refusing);
     }
 
-    /** The nodes that don't take the task, by id. To be asked when nothing is placed any more. */
+    /** Returns the nodes that reject the task, sorted by id. Must be called after placement has finished. */
     List<RejectedNode> refusing(Task task) {
         return refusing(task, kindOf(task), takenOver(task));
     }
@@ -202,7 +220,10 @@ final class NodeRanking {
         return refusing;
     }
 
-    /** A global service has a task for each node, and data is on few: none of them looks at all nodes. */
+    /**
+     * Returns the nodes to consider. Pinned tasks, of which a global service has one per node, and tasks tied to data
+     * avoid scanning all nodes.
+     */
     private List<Candidate> allowed(Kind kind) {
         if (kind.onlyNodeId.isEmpty() && kind.data.only().isEmpty()) {
             return candidates;
@@ -232,7 +253,10 @@ final class NodeRanking {
         return candidates.stream().mapToInt(candidate -> counts.getOrDefault(candidate.nodeId(), 0)).toArray();
     }
 
-    /** Where tasks of the slot failed on this revision although neither image nor spec is to blame. */
+    /**
+     * Counts the infrastructure failures of the slot on this revision, by node. These are failures that neither the
+     * image nor the spec caused.
+     */
     private Map<String, Integer> failuresByNode(Task task) {
         Map<String, Integer> failures = new HashMap<>();
         for (Task other : state.tasksOfSlot(task.getServiceId(), task.getSlot())) {
@@ -248,7 +272,10 @@ final class NodeRanking {
         return takenOver.isEmpty() ? ResourceDemand.NONE : takenOver.getOrDefault(candidate.nodeId(), ResourceDemand.NONE);
     }
 
-    /** Tasks that can be told apart only by their slots: what one of them can't have, none can, unless it takes over. */
+    /**
+     * An equivalence class of tasks that differ only in their slot. A node that rejects one of them rejects all, unless
+     * a task takes over resources there.
+     */
     private record Kind(String serviceId, long revision, String onlyNodeId, DataNodes data, String homeNodeId,
             List<DataClaim> claims) {
 
@@ -282,7 +309,10 @@ final class NodeRanking {
     private record Ranked(Candidate candidate, boolean isAvoided, int failures, Crowds crowds, int ofService, int live,
             boolean isHome) {
 
-        /** By hand, for thousands of tasks compare hundreds of nodes in one step of the leader. Of equal ones the first is the best. */
+        /**
+         * Written by hand for speed, because thousands of tasks compare hundreds of nodes in one step of the leader. On
+         * a tie the earlier node wins.
+         */
         boolean isBetterThan(Ranked other) {
             if (isAvoided != other.isAvoided) {
                 return other.isAvoided;

@@ -7,7 +7,10 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What kept a task from nodes, one obstacle each, and how that is told: in Docker's words, the most frequent first. */
+/**
+ * Counts the nodes that rejected a task, one failure per node, and formats the counts in Docker's wording, most
+ * frequent first.
+ */
 public final class PlacementFailures {
 
     private final Map<PlacementFailure, Integer> nodes = new EnumMap<>(PlacementFailure.class);
@@ -16,12 +19,15 @@ public final class PlacementFailures {
         nodes.merge(obstacle, 1, Integer::sum);
     }
 
-    /** For example {@code no suitable node (insufficient resources on 2 nodes; host-mode port already in use on 1 node)}. */
+    /**
+     * Returns, for example, {@code no suitable node (insufficient resources on 2 nodes; host-mode port already in use
+     * on 1 node)}.
+     */
     public String noSuitableNode() {
         return nodes.isEmpty() ? "no suitable node" : "no suitable node (" + reasons() + ")";
     }
 
-    /** The part in brackets; says so if there was no node to ask. */
+    /** Returns the part in parentheses, or {@code no suitable node} if there was no node to check. */
     String reasons() {
         return nodes.isEmpty()
                 ? "no suitable node"

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A node that does not take a waiting task.
+ * A node that cannot accept a pending task.
  *
- * @param obstacle the first rule by which it refuses the task
- * @param lasting the rule by which it would refuse it even if it were in use and empty; empty if there is none
- * @param reasons what the rule found, for example {@code port 8080 is held by web.1}; may be empty
- * @param shortages what it has too little of
+ * @param failure the first check that the node fails
+ * @param permanentFailure the check that the node would fail even if it were active and empty; empty if there is none
+ * @param reasons the details of the failure, for example {@code port 8080 is held by web.1}; may be empty
+ * @param shortages the resources of which the node has too little
  */
 public record RejectedNode(Node node, PlacementFailure obstacle, Optional<PlacementFailure> lasting, List<String> reasons,
         List<ResourceShortage> shortages) {

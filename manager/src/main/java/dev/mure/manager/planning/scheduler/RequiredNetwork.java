@@ -17,17 +17,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A network that a task is to be in, as nodes are asked for it.
+ * A network that a task must be attached to, with the data needed to check nodes against it.
  *
- * @param parts absent if the network was removed
+ * @param layout the subnet layout; empty if the network was removed
  * @param level the feature level that an agent needs to lay out the network
  */
 public record RequiredNetwork(String id, String name, Optional<SubnetLayout> parts, boolean attachable, int level) {
 
-    /** Why a node can't take tasks of a network, whatever is free there; the words tell it without the node's name. */
+    /**
+     * The reason why a node cannot run tasks of a network, regardless of free addresses. The description omits the
+     * node's name.
+     */
     public record Hindrance(PlacementFailure obstacle, String words) {}
 
-    /** Those of a spec, by id. */
+    /** Returns the networks of a spec, sorted by id. */
     static List<RequiredNetwork> of(ClusterState state, TaskSpec spec) {
         return TaskNetworks.of(spec).stream().map(id -> of(state, id)).toList();
     }
@@ -40,7 +43,7 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> par
                 network.map(found -> NewFields.in(found.getNetwork()).level()).orElse(FeatureLevel.FIRST));
     }
 
-    /** Empty if the node has a part of the network's addresses. */
+    /** Checks a node against this network. Returns empty if the node has a usable subnet of it. */
     public Optional<Hindrance> on(Node node) {
         if (parts.isEmpty()) {
             return Optional.of(new Hindrance(PlacementFailure.NETWORK, "network " + name + " was removed"));
@@ -61,7 +64,10 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> par
                 .map(other -> new Hindrance(PlacementFailure.NETWORK, "network " + name + " overlaps " + other));
     }
 
-    /** What the machine reaches by itself would be cut off. It may have joined when the network was there already. */
+    /**
+     * Returns a host route that overlaps the range and would be cut off by it. The node may have joined after the
+     * network was created.
+     */
     private static Optional<String> overlapping(Node node, AddressRange range) {
         for (MachineRange machine : node.getDescription().getNetworks().getRangesList()) {
             Optional<AddressRange> other =

@@ -1,18 +1,18 @@
 package dev.mure.manager.planning.scheduler;
 
 /**
- * What a node has too little of for a task.
+ * A resource of which a node has too little for a task.
  *
- * @param kind of what nodes declare; else empty
- * @param wanted what the task reserves; billionths of a CPU, bytes, or a number
- * @param left what the node has left of it
+ * @param kind the kind of a generic resource; otherwise empty
+ * @param requested the task's reservation, in nano CPUs, bytes or units
+ * @param available the amount that is free on the node
  */
 public record ResourceShortage(Resource resource, String kind, long wanted, long left) {
 
-    /** What tasks reserve. */
+    /** The types of resource that tasks reserve. */
     public enum Resource {
         CPUS, MEMORY,
-        /** Something that its node's administrator has declared. */
+        /** A generic resource that the node's administrator has declared. */
         GENERIC
     }
 
@@ -23,7 +23,7 @@ public record ResourceShortage(Resource resource, String kind, long wanted, long
         this(resource, "", wanted, left);
     }
 
-    /** The same for all nodes, whatever they have left: {@code needs 64GiB of memory}. */
+    /** Describes only the request, so that the text is equal for all nodes: {@code needs 64GiB of memory}. */
     public String need() {
         return "needs " + amount(wanted) + switch (resource) {
             case CPUS -> " CPUs";
@@ -32,12 +32,12 @@ public record ResourceShortage(Resource resource, String kind, long wanted, long
         };
     }
 
-    /** Of this node: {@code needs 64GiB of memory, 7.5GiB left}. */
+    /** Describes the request and the node's free amount: {@code needs 64GiB of memory, 7.5GiB left}. */
     public String words() {
         return need() + ", " + amount(Math.max(0, left)) + " left";
     }
 
-    /** As the command line takes it. */
+    /** Formats an amount in the syntax that the command line accepts. */
     public String amount(long amount) {
         if (resource != Resource.MEMORY) {
             return plain(amount, resource == Resource.CPUS ? NANOS : 1);
@@ -51,7 +51,7 @@ public record ResourceShortage(Resource resource, String kind, long wanted, long
         return plain(amount, unit) + (units == 0 ? "B" : UNITS.charAt(units - 1) + "iB");
     }
 
-    /** Rounded down: so much there is for certain. */
+    /** Formats with at most three decimals, rounding down so that the amount is certainly available. */
     private static String plain(long amount, long unit) {
         long whole = amount / unit;
         String thousandths = Long.toString(1_000 + amount % unit * 1_000 / unit).substring(1).replaceAll("0+$", "");

@@ -20,12 +20,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Gives each task that waits a node, once and for all. Where no node fits, the task says why, and is tried
- * again when what it waits for may have come. Nodes that come back attract new tasks only: nothing that runs is moved.
+ * Assigns each pending task to a node, permanently. If no node fits, the reason is recorded in the task, and the task
+ * is retried when a relevant change occurs. Nodes that return receive only new tasks; running tasks are never
+ * rebalanced.
  */
 public final class Scheduler implements Planner {
 
-    /** Not by id, which is random: the same history has to give the same placement. */
+    /** Does not order primarily by id, which is random, because the same history must yield the same placement. */
     private static final Comparator<Task> QUEUE =
             Comparator.comparingLong((Task task) -> task.getMeta().getCreatedVersion())
                     .thenComparing(Task::getServiceId)
@@ -35,9 +36,9 @@ public final class Scheduler implements Planner {
     private final int mostAtOnce;
 
     /**
-     * A scheduler that does its work in steps.
+     * Creates a scheduler that works in batches.
      *
-     * @param mostAtOnce so many tasks get a node in one plan; the next one goes on at once
+     * @param batchSize the maximum number of tasks assigned in one plan; the next plan follows immediately
      */
     public Scheduler(int mostAtOnce) {
         this.mostAtOnce = mostAtOnce;
@@ -52,11 +53,15 @@ public final class Scheduler implements Planner {
             return placeAll(state, nowMillis);
         }
         Placement alone = place(state, concerned(state, changed), nowMillis);
-        // What was placed took room that others may have hoped for: they are told, and those before them in the queue come first.
+        // A placement consumes capacity that other pending tasks may need. Replan with all of them, so that earlier
+        // tasks in the queue come first and the others get updated reasons.
         return alone.placed() ? placeAll(state, nowMillis) : alone.plan();
     }
 
-    /** Which nodes don't take a task that waits for one, and by which rules: what its error sums up. */
+    /**
+     * Returns a function that lists the nodes that reject a pending task, with the reasons. The task's error summarizes
+     * this list.
+     */
     public static Function<Task, List<RejectedNode>> refusing(ClusterState state, long nowMillis) {
         return new NodeRanking(state, nowMillis)::refusing;
     }
@@ -86,7 +91,8 @@ public final class Scheduler implements Planner {
             if (seat.isEmpty()) {
                 left.add(task);
             } else if (placed == mostAtOnce) {
-                // Nobody else is told why he waits: that is known when all have had their turn.
+                // Record no reasons for the other tasks yet: the reasons are known only after all tasks have been
+                // tried.
                 plan.rest(TimerKey.node(seat.get().nodeId()));
                 return new Placement(plan.build(), true);
             } else {
@@ -102,8 +108,8 @@ public final class Scheduler implements Planner {
     }
 
     /**
-     * A restart is prepared while its delay runs, except where the task before it could not even be prepared: then that is what has to
-     * wait, or an image that does not exist would be asked for without a pause.
+     * True if scheduling must wait for the restart delay. A restart is normally prepared during its delay, but not if
+     * the predecessor failed during preparation; otherwise a missing image would be pulled in a tight loop.
      */
     private static boolean isHeldOff(ClusterState state, Task task, long nowMillis) {
         return RestartDelay.endMillis(state, task) > nowMillis && state.task(task.getPredecessorId())
@@ -112,7 +118,10 @@ public final class Scheduler implements Planner {
                 .isEmpty();
     }
 
-    /** The tasks that wait among those that changed, and of the services that did: for without more room no others can be placed. */
+    /**
+     * Returns the pending tasks among the changed tasks and of the changed services. No other task can be placed unless
+     * capacity has changed.
+     */
     private static List<Task> concerned(ClusterState state, Changes changed) {
         Map<String, Task> concerned = new TreeMap<>();
         Stream.concat(
@@ -124,8 +133,9 @@ public final class Scheduler implements Planner {
     }
 
     /**
-     * Whether something changed that any waiting task may wait for: a node, the room on one, a volume, or the order in which slots are replaced that
-     * hold some. Without that only the tasks concerned are looked at, for there may be very many that wait.
+     * True if a change may affect any pending task: a change of a node, of a node's free capacity, of a volume, or of
+     * the update order of slots that hold capacity. Otherwise only the affected tasks are tried, because very many
+     * tasks may be pending.
      */
     private static boolean movesRoom(ClusterState state, Changes changed) {
         return !changed.nodes().isEmpty()
@@ -135,12 +145,18 @@ public final class Scheduler implements Planner {
                 || changed.tasks().stream().anyMatch(id -> movesRoom(state, state.task(id)));
     }
 
-    /** Tasks go where their data is; of what is gone nobody can say what it was. */
+    /**
+     * Volumes affect placement, because tasks follow their data. The kind of a deleted object is unknown, so it may
+     * have been a volume.
+     */
     private static boolean mayBeVolume(ClusterState state, String objectId) {
         return state.object(objectId).map(NamedObject::hasVolume).orElse(true);
     }
 
-    /** Most changes are those of a task that occupies its node before and after, alone of its slot: they move nothing. */
+    /**
+     * Most changes concern a task that occupies its node before and after and is alone in its slot. Such changes do not
+     * affect capacity.
+     */
     private static boolean movesRoom(ClusterState state, Optional<Task> changed) {
         if (changed.filter(Scheduler::waits).isPresent()) {
             return false;

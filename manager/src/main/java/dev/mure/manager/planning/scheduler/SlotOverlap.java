@@ -16,22 +16,23 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * How the tasks of a slot follow one another. Stop-first, and wherever no rollout says otherwise, the next one starts when the one
- * before has ended: on the same node it takes over the room and the ports of that one. Start-first both run side by side.
+ * Determines whether the tasks of a slot overlap, and which resources they share. With stop-first, which applies unless
+ * a rollout specifies otherwise, a task starts after its predecessor has terminated, and on the same node takes over
+ * the predecessor's reservations and ports. With start-first, both tasks run concurrently.
  */
 public final class SlotOverlap {
 
     private SlotOverlap() {}
 
     /**
-     * Whether tasks of the slot may run at the same time. As long as the rollout has not decided on an order for the slot its policy
-     * counts; AUTO may still become start-first, so until then nothing may be placed that would rule it out.
+     * True if tasks of the slot may run concurrently. Until the rollout has chosen an order for the slot, its policy
+     * applies. AUTO may still become start-first, so no placement may rule that out until then.
      */
     static boolean sideBySide(ClusterState state, String serviceId, int slot) {
         return state.rollout(serviceId).map(rollout -> order(rollout, slot)).filter(SlotOverlap::overlaps).isPresent();
     }
 
-    /** Whether the task starts only when those of its slot that run have ended. */
+    /** True if the task starts only after the running tasks of its slot have terminated. */
     private static boolean waits(ClusterState state, Task task) {
         return switch (task.getDesired().getState()) {
             case TASK_STATE_READY -> true;
@@ -43,8 +44,8 @@ public final class SlotOverlap {
     }
 
     /**
-     * Whether the task was told to stop and was not seen to start before. It may have been told to run, and its agent may have started
-     * it before it heard of the stop: so its room is not free, but nobody can take it over for certain.
+     * True if the task was asked to stop before it was observed starting. Its agent may have started it before
+     * receiving the stop, so its resources are not free, but no other task can rely on taking them over.
      */
     private static boolean stoppedUnseen(Task task) {
         return !TaskStates.wanted(task)
@@ -52,8 +53,9 @@ public final class SlotOverlap {
     }
 
     /**
-     * What a new task gets from others of its slot because they never run at the same time, by node: one that waits gets all that
-     * they hold, one that starts at once what they hold only for later.
+     * Returns, by node, the resources that a new task takes over from other tasks of its slot because they never run
+     * concurrently. A task that waits for them gets everything that they hold; a task that starts immediately gets only
+     * what they have reserved for later.
      */
     public static Map<String, ResourceDemand> takenOverBy(ClusterState state, Task task) {
         Map<String, List<Task>> others = state.tasksOfSlot(task.getServiceId(), task.getSlot())
@@ -70,7 +72,7 @@ public final class SlotOverlap {
         return takenOver;
     }
 
-    /** What tasks of one slot on one node need at the same time, if they follow one another. */
+    /** Returns the peak demand of tasks of one slot on one node, if they run sequentially. */
     static ResourceDemand atOnce(ClusterState state, List<Task> tasks) {
         return atOnce(state, tasks, task -> waits(state, task));
     }
@@ -104,7 +106,7 @@ public final class SlotOverlap {
         return order == Order.START_FIRST || order == Order.AUTO;
     }
 
-    /** They are ordered by slot, and may be thousands. */
+    /** Uses binary search, because the entries are sorted by slot and may number thousands. */
     private static Optional<SlotProgress> progressOf(List<SlotProgress> slots, int slot) {
         int low = 0;
         int high = slots.size() - 1;

@@ -11,8 +11,8 @@ import java.util.BitSet;
 import java.util.Optional;
 
 /**
- * The addresses that a node can give to tasks in one network, while tasks are placed one after another. Each gets the next one after that
- * of the task before it, so that one that was given up stays unused for a while: somebody may still call it.
+ * Allocates one node's task addresses in one network while tasks are placed one after another. Addresses are allocated
+ * round-robin, so that a released address stays unused for a while, because clients may still connect to it.
  */
 final class TaskAddressAllocator {
 
@@ -22,11 +22,14 @@ final class TaskAddressAllocator {
     private final AddressRange part;
     private final int first;
     private final int count;
-    /** Made when the number of tasks alone does not say that there is room. */
+    /**
+     * The addresses in use, by index. Computed lazily, only if the node's task count alone does not prove that one is
+     * free.
+     */
     private Optional<BitSet> held = Optional.empty();
     private int last;
 
-    /** Of a node that has a part of the network. */
+    /** Creates the allocator for a node that has a subnet of the network. */
     TaskAddressAllocator(ClusterState state, Node node, RequiredNetwork network) {
         this.state = state;
         this.nodeId = node.getId();
@@ -38,17 +41,17 @@ final class TaskAddressAllocator {
     }
 
     /**
-     * Whether there is one for a task.
+     * True if an address is free for a task.
      *
-     * @param replaces whether it takes the place of another one there: the last address is kept for these, or a full node could not be
-     * updated
+     * @param isReplacement true if the task replaces another task on this node; the last address is reserved for
+     *     replacements, because otherwise a full node could not be updated
      */
     boolean anyFree(boolean replaces) {
         int most = replaces || count == 1 ? count : count - 1;
         return (held.isEmpty() && state.countOnNode(nodeId) < most) || held().cardinality() < most;
     }
 
-    /** Gives one; there has to be one. */
+    /** Allocates an address. One must be free. */
     NetworkAddress next() {
         BitSet taken = held();
         for (int i = 1; i <= count; i++) {

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a node must have for a task to be placed there.
+ * The requirements that a node must meet for a task to be placed on it.
  *
- * @param newFields what only newer agents do
- * @param onlyNodeId the only node that will do; empty if any
- * @param reached whether other nodes have to pass connections on to it
- * @param networks in which it has to have an address for it
- * @param homeNodeId where the task that it replaces still has addresses; empty if nowhere
+ * @param newFields the spec fields that only newer agents support
+ * @param onlyNodeId the node that the task is pinned to; empty if there is none
+ * @param needsIngress true if other nodes must be able to forward connections to the task
+ * @param networks the networks in which the node must have an address for the task
+ * @param predecessorNodeId the node on which the replaced task still holds addresses; empty if there is none
  */
 public record TaskRequirements(ResourceDemand demand, Constraints constraints, Platforms platforms, NewFields newFields,
         String onlyNodeId, boolean reached, List<RequiredNetwork> networks, String homeNodeId) {
@@ -41,19 +41,19 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
                 endpoint.getPortsCount() > 0, RequiredNetwork.of(state, spec), homeNodeId);
     }
 
-    /** Of a task that has its addresses already. */
+    /** Returns the requirements for a task that already has its addresses. */
     TaskRequirements withoutNetworks() {
         return new TaskRequirements(demand, constraints, platforms, newFields, onlyNodeId, reached, List.of(), "");
     }
 
-    /** What a task that has no node yet needs. */
+    /** Returns the requirements of a task that has no node yet. */
     public static TaskRequirements of(ClusterState state, Task task) {
         Revision revision =
                 state.revision(task.getServiceId(), task.getRevision()).orElseGet(Revision::getDefaultInstance);
         return of(state, state.service(task.getServiceId()), revision, task.getOnlyNodeId(), home(state, task));
     }
 
-    /** See {@link #homeNodeId}. */
+    /** Returns the task's value for {@link #predecessorNodeId}. */
     public static String home(ClusterState state, Task task) {
         return state.task(task.getPredecessorId())
                 .filter(before -> before.getAddressesCount() > 0 && TaskStates.occupies(before))

@@ -21,12 +21,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Names what keeps a task from nodes, where counting nodes does not say it: the constraint, what can't be done there, what it needs, the port
- * and who holds it, who took the node out of use.
+ * Builds the details of why nodes reject a task, beyond the node counts: the unmet constraint, the unsupported feature,
+ * the missing resource, the port and its holder, or the reason why the node is unavailable.
  */
 final class UnschedulableReasons {
 
-    /** The rest is like them. */
+    /** Limits the summary, because further reasons are usually similar. */
     private static final int MOST = 3;
 
     private final ClusterState state;
@@ -36,12 +36,12 @@ final class UnschedulableReasons {
         this.state = state;
     }
 
-    /** A task that was placed in this round holds its ports from now on. */
+    /** Records a task that was placed in this round, because it holds its ports from now on. */
     void placed(Task task, String nodeId) {
         placedNow.computeIfAbsent(nodeId, none -> new ArrayList<>()).add(task);
     }
 
-    /** What one node has against a task. */
+    /** Describes why one node rejects a task. */
     RejectedNode on(NodeCapacity room, PlacementFailure obstacle, TaskRequirements needs, ResourceDemand takenOver) {
         Node node = room.node();
         List<ResourceShortage> shortages = obstacle == PlacementFailure.RESOURCES ? room.shortages(needs, takenOver) : List.of();
@@ -73,7 +73,10 @@ final class UnschedulableReasons {
         return new RejectedNode(node, obstacle, room.lastingObstacle(needs), reasons, shortages);
     }
 
-    /** For example {@code : port 8080 is held by web.1}; empty if there is nothing to name. What many nodes have in common comes first. */
+    /**
+     * Returns, for example, {@code : port 8080 is held by web.1}; empty if there are no details. Reasons that many
+     * nodes share come first.
+     */
     static String summary(List<RejectedNode> refusing) {
         TreeSet<String> rules = new TreeSet<>();
         TreeSet<String> nodes = new TreeSet<>();

@@ -1,7 +1,8 @@
 /**
- * From tasks to nodes: which nodes a task may have, and which of them is best. Pure.
+ * Assigns tasks to nodes: filters the nodes that can accept a task, and picks the best. Pure.
  *
- * <p>Neighbours: {@code planning} has the contract; {@code orchestrator} and {@code rollout} make the tasks that wait here.
+ * <p>Related packages: {@code planning} has the contract; {@code orchestrator} and {@code rollout} create the pending
+ * tasks.
  */
 @NullMarked
 package dev.mure.manager.planning.scheduler;

@@ -16,7 +16,7 @@ public final class JobRuns {
 
     private JobRuns() {}
 
-    /** Whether all of a job's work is done. */
+    /** True if all of a job's work is done. */
     public static boolean isFinished(ClusterState state, Service job) {
         List<Slot> slots = Slot.existingOf(state, job.getId());
         return slots.size() >= job.getReplicated().getReplicas()
@@ -28,12 +28,14 @@ public final class JobRuns {
         return slot.tasks().stream().anyMatch(task -> current.inRun(task) && EffectiveTaskState.accomplished(state, task));
     }
 
-    /** Whether a rollback found the job unfinished, and neither that run nor one started by hand has finished since. */
+    /**
+     * True if a rollback found the job unfinished, and neither that run nor a manually started run has finished since.
+     */
     public static boolean isAbandoned(ClusterState state, Service job, DeployedSettings deployed) {
         return job.hasJob() && deployed.getUnfinishedRevision() > 0 && !isFinished(state, job);
     }
 
-    /** Whether a task of the job was seen to start and has not exited. */
+    /** True if a task of the job was observed starting and has not exited. */
     public static boolean hasStartedTask(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task));
     }
@@ -44,8 +46,8 @@ public final class JobRuns {
     }
 
     /**
-     * Whether stopping the job could interrupt work. An agent may have started a task that it has not reported yet.
-     * A retry that waits for its delay, or a task that waits for a node or a registry, has nothing to lose.
+     * True if stopping the job could interrupt work. An agent may have started a task that it has not reported yet. A
+     * retry that waits for its delay, or a task that waits for a node or a registry, has no work to lose.
      */
     public static boolean isRunning(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task)

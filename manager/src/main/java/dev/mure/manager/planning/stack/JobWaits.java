@@ -17,8 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Holds back the steps that would interrupt a running job: the job's own, and those of the services that it depends
- * on, such as its database. In a rollback the services that depend on the job wait too; in a deployment they do anyway.
+ * Holds back the steps that would interrupt a running job: the job's own step, and the steps of the services that it
+ * depends on, such as its database. In a rollback the services that depend on the job wait too; in a deployment they
+ * wait anyway.
  */
 public final class JobWaits {
 
@@ -39,17 +40,20 @@ public final class JobWaits {
         }
     }
 
-    /** Whether the wait for that job has reached its deadline. */
+    /** True if the wait for the job has reached its deadline. */
     public static boolean isOverdue(StackStepOrBuilder job, long nowMillis) {
         return job.getWaitDeadlineClockMillis() > 0 && nowMillis >= job.getWaitDeadlineClockMillis();
     }
 
-    /** The running job that a step has to wait for. */
+    /** Returns the name of the running job that the step must wait for, if any. */
     public Optional<String> holder(StackStep step) {
         return Optional.ofNullable(holders.get(step.getServiceName()));
     }
 
-    /** The end of a wait that begins now. Jobs have no update policy, so the services that depend on one set it. */
+    /**
+     * Returns the deadline of a wait that begins now. Jobs have no update policy, so the policies of the services that
+     * depend on the job determine it.
+     */
     public long deadline(StackStep job, long nowMillis) {
         return steps.stream()
                 .filter(step -> step.getDependsOnList().contains(job.getServiceName()))
@@ -69,7 +73,7 @@ public final class JobWaits {
                         .orElse(UpdateConfig.getDefaultInstance());
     }
 
-    /** The job that failed may have done so by never starting: only its tasks that did start are waited for. */
+    /** The failed job may have failed by never starting, so only its started tasks are waited for. */
     private boolean isRunning(StackStep step, String failedService) {
         return state.serviceByName(step.getServiceName())
                 .filter(job -> job.getName().equals(failedService)
@@ -84,7 +88,7 @@ public final class JobWaits {
         if (stops && back) {
             held.addAll(dependents(job));
         } else if (stops) {
-            // The files no longer say whether the old job needs a service that is pruned.
+            // The new compose files no longer show whether the old job needs a service that is being pruned.
             steps.stream().filter(StackStep::getGoes).map(StackStep::getServiceName).forEach(held::add);
         }
         if (stops) {
@@ -98,7 +102,9 @@ public final class JobWaits {
                 .forEach(name -> holders.putIfAbsent(name, job.getServiceName()));
     }
 
-    /** Also indirect ones. One pass is enough, since each step comes after those that it depends on. */
+    /**
+     * Returns the job's transitive dependencies. One pass is enough, because each step comes after its dependencies.
+     */
     private Set<String> dependencies(StackStep job) {
         Set<String> found = new TreeSet<>(job.getDependsOnList());
         for (StackStep step : steps.reversed()) {

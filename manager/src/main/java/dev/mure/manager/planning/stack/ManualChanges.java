@@ -41,7 +41,8 @@ public final class ManualChanges {
      * Builds the record of a deployment.
      *
      * @param stored the spec as the cluster stores it
-     * @param namesReplicas if false, any number but the default counts as set by hand, also after further deployments
+     * @param specifiesReplicas true if the compose files set the replica count; if false, any count but the default is
+     *     treated as set manually, even after further deployments
      */
     public static DeployedSettings record(ServiceSpec stored, boolean namesReplicas) {
         SortedMap<String, Long> settings = settings(stored);
@@ -55,7 +56,7 @@ public final class ManualChanges {
     }
 
     /**
-     * Lists the settings that were changed by hand and that an update changes again. Empty without a record.
+     * Lists the manually changed settings that an update would overwrite; empty if there is no record.
      *
      * @return paths as in a plan, or {@code secret NAME} for a secret's content
      */
@@ -72,17 +73,20 @@ public final class ManualChanges {
         return paths.stream()
                 .filter(path -> !Objects.equals(now.get(path), then.get(path)))
                 .filter(path -> !Objects.equals(now.get(path), recorded.get(crc(utf8(path)))))
-                // A secret that only one side has is a change of the list of secrets.
+                // A secret that only one side has counts as a change of the list of secrets.
                 .filter(path -> !isContent(path) || (now.containsKey(path) && then.containsKey(path)))
                 .toList();
     }
 
-    /** Whether a path stands for the content of a secret or config. */
+    /** True if the path represents the content of a secret or config. */
     public static boolean isContent(String path) {
         return path.startsWith("secret ") || path.startsWith("config ");
     }
 
-    /** The version of a secret is a setting of its own: another stack may change it without touching the list. */
+    /**
+     * Returns the fingerprints of the non-default settings, by path. A secret's version is a separate setting, because
+     * another stack may change it without changing the list of secrets.
+     */
     private static SortedMap<String, Long> settings(ServiceSpec spec) {
         ServiceSpec.Builder unpinned = spec.toBuilder();
         ContainerSpec.Builder container = unpinned.getTaskBuilder().clearForceUpdate().getContainerBuilder();

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Finds the volumes and ports that a deployment would share with services that it leaves running although its files
- * don't name them. The usual cause is a service that was renamed and deployed without {@code --prune}.
+ * Finds the volumes and ports that a deployment would share with services that it leaves running although its compose
+ * files omit them. The usual cause is a service that was renamed and deployed without {@code --prune}.
  */
 public final class OmittedServices {
 
@@ -26,14 +26,18 @@ public final class OmittedServices {
     /**
      * One shared volume or port.
      *
-     * @param service the one in the files
-     * @param refused if false, a warning is enough
+     * @param service the name of the service in the compose files
+     * @param fatal true if the deployment must be rejected; false if a warning is enough
      */
     public record Conflict(String service, boolean refused, String message) {}
 
     private OmittedServices() {}
 
-    /** @param inactive the services of inactive profiles, which {@code --prune} does not remove */
+    /**
+     * Returns the conflicts of a deployment's steps.
+     *
+     * @param inactive the services of inactive profiles, which {@code --prune} does not remove
+     */
     public static List<Conflict> conflicts(ClusterState state, List<StackStep> steps, Set<String> inactive) {
         SortedMap<String, ServiceSpec> omitted = new TreeMap<>();
         steps.stream().filter(step -> !step.hasNext() && !step.getGoes())
@@ -52,10 +56,13 @@ public final class OmittedServices {
         return conflicts;
     }
 
-    /** A service of the files, as it will be and as it is, and an omitted one. */
+    /** A service from the compose files, with its next and current spec, paired with an omitted service. */
     private record Pair(ServiceSpec next, ServiceSpec present, String name, ServiceSpec omitted, boolean inactive) {
 
-        /** The scheduler keeps tasks with the same host port apart; any other overlap is impossible. */
+        /**
+         * Reports shared ports. The scheduler keeps tasks with the same host port apart, so that only needs a warning;
+         * any overlap with an ingress port is fatal.
+         */
         void ports(List<Conflict> conflicts) {
             SortedSet<HostPort> shared = ResourceHandovers.ports(next);
             shared.retainAll(ResourceHandovers.ports(omitted));

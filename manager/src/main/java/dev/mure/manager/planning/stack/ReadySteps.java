@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Whose turn it is. On the way back nobody waits for those that it depends on: one of them is broken, and may get well only when the others are
- * back.
+ * Determines which steps of a stack rollout may start. In a rollback no step waits for its dependencies, because one of
+ * them is broken and may recover only after the others are rolled back.
  */
 public final class ReadySteps {
 
@@ -21,10 +21,14 @@ public final class ReadySteps {
     private final boolean back;
     private final JobWaits jobs;
     private final SortedMap<String, StackStep> byName = new TreeMap<>();
-    /** What each depends on that is not done, also through services that don't change. */
+    /** The unfinished dependencies of each service, including those reached through unchanged services. */
     private final SortedMap<String, List<String>> dependencies = new TreeMap<>();
 
-    /** @param rollout with its steps in their {@link StackOrder} */
+    /**
+     * Evaluates the steps of a rollout.
+     *
+     * @param rollout a rollout whose steps are in {@link StackOrder}
+     */
     public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobs) {
         this.state = state;
         this.steps = List.copyOf(rollout.getStepsList());
@@ -41,24 +45,29 @@ public final class ReadySteps {
         }
     }
 
-    /** Whether something is still to become of it. */
+    /** True if the step is waiting or in progress. */
     public static boolean isOpen(StackStep step) {
         return step.getProgress() == Progress.WAITING || step.getProgress() == Progress.UNDER_WAY;
     }
 
-    /** The services that one waits for; none when its turn has come, unless {@link JobWaits} holds it back. */
+    /**
+     * Returns the services that the step waits for. An empty list allows the step to start, unless {@link JobWaits}
+     * holds it back.
+     */
     public List<String> awaited(StackStep step) {
         if (back && StackRollbackPlan.isUnfinishedJob(state, step)) {
             return List.of();
         }
         if (!step.getGoes()) {
-            // A port is free with the turn of who had it, a volume when its tasks have stopped.
+            // A port is free once its previous owner's step has started; a volume is free once that service's tasks
+            // have stopped.
             Stream<String> givers = named(step.getTakesOverFromList())
                     .filter(giver -> giver.getGoes() ? isOpen(giver) : giver.getProgress() == Progress.WAITING)
                     .map(StackStep::getServiceName);
             return Stream.concat(dependencies(step), givers).distinct().toList();
         }
-        // It serves as long as it can: until all others are done, or the first that takes over from it is due.
+        // A service that is being removed serves as long as possible: until all other steps are done, or until the
+        // first step that takes over from it is due.
         return steps.stream()
                 .filter(taker -> taker.getTakesOverFromList().contains(step.getServiceName()))
                 .findFirst()

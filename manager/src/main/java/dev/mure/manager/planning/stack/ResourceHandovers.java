@@ -18,8 +18,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What one service of a stack gets that another has now, as when one is renamed or a proxy is put in front: a published port, or the volume of one
- * that goes. It has to wait for that, whatever the files say: two can't have one port, and must not write one database.
+ * Finds the resources that one service of a stack takes over from another, for example after a rename or when a proxy
+ * is added in front: a published port, or the volume of a service that is being removed. The new owner must wait for
+ * the resource regardless of the compose files, because two services cannot share a port and must not write to the same
+ * database.
  */
 public final class ResourceHandovers {
 
@@ -31,7 +33,7 @@ public final class ResourceHandovers {
         this.state = state;
     }
 
-    /** The steps, each with whom it takes over from. */
+    /** Returns the steps, each annotated with the services that it takes over from. */
     public static List<StackStep> noted(ClusterState state, List<StackStep> steps) {
         ResourceHandovers handovers = new ResourceHandovers(state);
         steps.stream().filter(step -> step.getGoes() || step.hasNext()).forEach(handovers::giveUp);
@@ -62,7 +64,7 @@ public final class ResourceHandovers {
                 .toList();
     }
 
-    /** As much of its spec as has ports and volumes. */
+    /** Returns the part of a service's current spec that contains its ports and volumes. */
     static ServiceSpec present(ClusterState state, String name) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         Optional<Service> service = state.serviceByName(name);
@@ -78,7 +80,7 @@ public final class ResourceHandovers {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Named ones and directories of nodes, as far as they are written. */
+    /** Returns the sources of the writable named volumes and bind mounts. */
     private static List<String> volumes(ServiceSpec spec) {
         return spec.getTask().getContainer().getMountsList().stream()
                 .filter(mount -> !mount.getSource().isEmpty() && !mount.getReadOnly())

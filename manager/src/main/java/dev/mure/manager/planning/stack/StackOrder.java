@@ -11,11 +11,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * In which order the services of a stack come: each after those that it depends on or takes something over from, else as they were named. What
- * goes comes last, since others may need it until they are replaced.
+ * The topological order of a stack's steps. Each service comes after the services that it depends on or takes over
+ * from, and otherwise in declaration order. Removals come last, because other services may need the removed ones until
+ * they are replaced.
  *
- * @param steps those that have a place
- * @param circle services that wait for each other, as {@code a, b, a}; empty if all have a place
+ * @param steps the steps that could be ordered
+ * @param cycle services that wait for each other, as {@code a, b, a}; empty if there is no cycle
  */
 public record StackOrder(List<StackStep> steps, List<String> circle) {
 

@@ -7,7 +7,7 @@ import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import java.util.List;
 
-/** The steps by which a stack becomes what it was. Services whose turn had not come are so still. */
+/** Builds a stack's rollback steps. Services that have not been updated yet are skipped. */
 public final class StackRollbackPlan {
 
     private StackRollbackPlan() {}
@@ -15,7 +15,8 @@ public final class StackRollbackPlan {
     public static List<StackStep> of(ClusterState state, List<StackStep> steps) {
         List<StackStep> back = steps.stream().map(step -> of(state, step)).toList();
         List<StackStep> handed = ResourceHandovers.noted(state, back);
-        // Those who would wait for each other are refused their ports instead, and say so.
+        // If the handovers form a cycle, drop them: the steps are then rejected with a port conflict instead of waiting
+        // for each other.
         boolean possible =
                 StackOrder.of(handed.stream().map(step -> step.toBuilder().clearDependsOn().build()).toList())
                         .circle().isEmpty();
@@ -35,25 +36,31 @@ public final class StackRollbackPlan {
         if (!step.hasBefore() || isUnfinishedJob(state, forward)) {
             return step.setGoes(true).setProgress(Progress.WAITING).build();
         }
-        // What a job did can't be undone, and with its old spec it would run once more.
+        // A job's work cannot be undone, and restoring its old spec would run it again.
         return before.hasReplicatedJob() || before.hasGlobalJob()
                 ? step.build()
                 : step.setNext(step.getBefore()).setProgress(Progress.WAITING).build();
     }
 
-    /** False also where a deployment that this one replaced has changed more of the service. */
+    /**
+     * True if the step changed only secret and config versions. False if a deployment that this one superseded changed
+     * more of the service.
+     */
     public static boolean changedOnlyFiles(StackStep step) {
         return step.getFilesOnly() && step.hasBefore() && !step.getBefore().hasSpec();
     }
 
-    /** Such a job is dealt with as soon as it does not run: else it would retry against the previous release. */
+    /**
+     * True if the step's job has not finished its run. The rollback handles such a job as soon as it is not running;
+     * otherwise it would retry against the previous release.
+     */
     public static boolean isUnfinishedJob(ClusterState state, StackStep step) {
         return step.getTouched() && state.serviceByName(step.getServiceName())
                 .filter(service -> service.hasJob() && startedRun(step, service) && !JobRuns.isFinished(state, service))
                 .isPresent();
     }
 
-    /** Whether the step's turn gave the service a new revision, or took over a job that was left unfinished. */
+    /** True if the step gave the service a new revision, or took over a job that was left unfinished. */
     static boolean startedRun(StackStep step, Service service) {
         return service.getRevision() != step.getBefore().getRevision()
                 || step.getBefore().getDeployed().getUnfinishedRevision() > 0;

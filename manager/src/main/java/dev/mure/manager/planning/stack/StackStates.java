@@ -12,18 +12,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Questions about where the rollout of a stack stands. */
+/** Queries on the state of a stack's rollout. */
 public final class StackStates {
 
     private StackStates() {}
 
-    /** It goes on by itself, forward or back. */
+    /** True if the deployment or rollback is advancing on its own. */
     public static boolean underWay(StackRollout rollout) {
         return rollout.getState() == RolloutState.ROLLOUT_STATE_UPDATING
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
     }
 
-    /** It goes back, or has gone as far as it could. */
+    /** True if the rollout is a rollback, whether in progress, paused or completed. */
     public static boolean rollback(StackRolloutOrBuilder rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED, ROLLOUT_STATE_ROLLBACK_COMPLETED ->
@@ -32,7 +32,7 @@ public final class StackStates {
         };
     }
 
-    /** The last one that was completed, has changed something and was not taken back. */
+    /** Returns the last deployment that completed, changed something and was not rolled back. */
     public static Optional<StackRollout> lastCompleted(Stack stack) {
         return Stream.of(stack.getRollout(), stack.getPrevious())
                 .filter(rollout -> rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED)
@@ -41,7 +41,10 @@ public final class StackStates {
                 .findFirst();
     }
 
-    /** The one that a rollback takes back. Never a completed first one: who wants the version before does not want the application gone. */
+    /**
+     * Returns the deployment that a rollback would revert. A completed first deployment is never reverted, because a
+     * user who requests the previous version does not want the application removed.
+     */
     public static Optional<StackRollout> rollbackTarget(Stack stack) {
         StackRollout last = stack.getRollout();
         return underWay(last) || last.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
@@ -50,7 +53,7 @@ public final class StackStates {
                         .anyMatch(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched())));
     }
 
-    /** The record of each deployed service. Each rollout takes them over from the one before. */
+    /** Returns the recorded settings of each deployed service. Each rollout inherits them from the previous one. */
     public static SortedMap<String, DeployedSettings> deployed(Stack stack) {
         SortedMap<String, DeployedSettings> deployed = new TreeMap<>();
         stack.getRollout().getStepsList().stream().filter(StackStep::hasDeployed)
@@ -58,7 +61,7 @@ public final class StackStates {
         return deployed;
     }
 
-    /** What each service depends on, by the files that hold now. */
+    /** Returns each service's dependencies according to the compose files that are currently in effect. */
     public static SortedMap<String, List<String>> dependencies(Stack stack) {
         StackRollout holding =
                 rollback(stack.getRollout()) && stack.hasPrevious() ? stack.getPrevious() : stack.getRollout();

@@ -35,12 +35,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Judges the services of a stack that are under way. An update says itself when it has failed. Of a service that is new, or was merely given more
- * tasks, nobody counts failures: there a crash loop is one, and so is an image that does not exist.
+ * Evaluates the in-progress steps of a stack rollout. A service update reports its own failure. A service that is new
+ * or was only scaled up has no rollout to count failures, so there a crash loop or a missing image counts as a failure.
  */
 public final class StepEvaluator {
 
-    /** With the usual delays more than a minute, in which a database that runs gets ready for its clients. */
+    /**
+     * With the default restart delays this many restarts take over a minute, enough for a running database to become
+     * ready for its clients.
+     */
     private static final int CRASH_LOOP = 5;
 
     private final ClusterState state;
@@ -56,7 +59,10 @@ public final class StepEvaluator {
                 .mapToLong(StackStep::getClockMillis).max().orElse(0);
     }
 
-    /** By service. Files for a swarm rely on restarts in place of an order, so a crash loop fails only when nothing else is coming. */
+    /**
+     * Returns the status of each in-progress step, by service name. Compose files written for Swarm rely on restarts
+     * instead of a start order, so a crash loop fails the deployment only when no other step can make progress.
+     */
     public static SortedMap<String, StepStatus> judge(ClusterState state, StackRollout rollout, long nowMillis) {
         StepEvaluator judge = new StepEvaluator(state, rollout, nowMillis);
         SortedMap<String, StepStatus> statuses = new TreeMap<>();
@@ -92,7 +98,10 @@ public final class StepEvaluator {
         return tolerated && status.kind() != Kind.UNDER_WAY ? StepStatus.GOOD : status;
     }
 
-    /** A new service that got the port or volume of another has no second try: nobody serves meanwhile. */
+    /**
+     * A new service that took over another's port or volume fails on its first task failure, because nothing serves
+     * meanwhile.
+     */
     private Optional<StepStatus> failedTakeover(StackStep step, Service service) {
         if (back || step.hasBefore() || step.getTakesOverFromCount() == 0 || service.hasJob()) {
             return Optional.empty();
@@ -111,14 +120,14 @@ public final class StepEvaluator {
                 .allMatch(task -> EffectiveTaskState.released(state, task));
     }
 
-    /** Other labels or fewer replicas are not to blame for what was broken before. */
+    /** True if the step starts no tasks. A change of labels or a scale-down must not be blamed for earlier failures. */
     private static boolean startsNothing(StackStep step, Service service) {
         ServiceSpec before = step.getBefore().getSpec();
         return !StackRollbackPlan.startedRun(step, service) && service.getReplicated().getReplicas() <= Math
                 .max(before.getReplicated().getReplicas(), before.getReplicatedJob().getTotalCompletions());
     }
 
-    /** Empty if that rollout was over before the step. */
+    /** Returns the status that the service's rollout implies; empty if that rollout ended before the step started. */
     private Optional<StepStatus> byRollout(StackStep step, Service service, Rollout rollout) {
         boolean turned = !back && RolloutStates.rollback(rollout) && service.getRevision() != step.getRevision();
         boolean stopped = RolloutStates.paused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
@@ -183,7 +192,10 @@ public final class StepEvaluator {
                 + (status.words().isEmpty() ? "" : ": " + status.words()), status.failure());
     }
 
-    /** A job has as long as it needs: to end a migration half way does more harm than to wait. */
+    /**
+     * Returns the last time at which the job was active. A running job has no deadline, because aborting a migration
+     * halfway does more harm than waiting.
+     */
     private long lastAtWork(List<Slot> slots) {
         return slots.stream().flatMap(slot -> slot.tasks().stream())
                 .filter(task -> isAtWork(task) || EffectiveTaskState.accomplished(state, task))
@@ -191,7 +203,9 @@ public final class StepEvaluator {
                 .max().orElse(0);
     }
 
-    /** What the slot's last try means, if it failed and the next one has not begun. */
+    /**
+     * Returns the status that the slot's last attempt implies, if that attempt failed and the next one has not started.
+     */
     private Optional<StepStatus> failure(Service service, Slot slot) {
         if (slot.tasks().stream().anyMatch(task -> EffectiveTaskState.serves(state, task))) {
             return Optional.empty();

@@ -4,19 +4,19 @@ import dev.mure.v1.RolloutFailure;
 import java.util.Optional;
 
 /**
- * How far a service is with what its stack wants of it.
+ * The progress of one service in a stack rollout.
  *
- * @param words what it waits for or why it failed; empty otherwise
- * @param failure with what the task wrote; empty unless one failed
+ * @param message the reason why the service is waiting or has failed; empty otherwise
+ * @param failure the failure report with the task's last output; empty unless a task failed
  */
 public record StepStatus(Kind kind, String words, Optional<RolloutFailure> failure) {
 
-    /** How far it is. */
+    /** The state of the step. */
     public enum Kind {
         UNDER_WAY,
-        /** Until somebody resumes its update. */
+        /** The service's update is paused until a user resumes it. */
         PAUSED,
-        /** It ends again and again, perhaps only for want of another service that is still to come. */
+        /** The service is in a crash loop, possibly only because it needs another service that is not deployed yet. */
         CRASHING, GOOD, FAILED
     }
 

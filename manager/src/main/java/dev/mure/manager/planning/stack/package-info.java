@@ -1,6 +1,7 @@
 /**
- * Applications that are deployed as one: which of their services is next, and whether one of them has failed. The changes themselves are those
- * that a request would make. Pure.
+ * Plans the deployment of stacks, which are groups of services deployed as a unit: determines which service is next and
+ * whether one has failed. The changes themselves are the same as those of the corresponding single-service requests.
+ * Pure.
  */
 @NullMarked
 package dev.mure.manager.planning.stack;

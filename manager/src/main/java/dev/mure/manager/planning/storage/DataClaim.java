@@ -12,10 +12,10 @@ import java.util.function.UnaryOperator;
 /** Data on a node that outlives the task using it: a named volume, or a writable path with everything below it. */
 public sealed interface DataClaim {
 
-    /** Whether a write to one can change the other. */
+    /** True if a write to one claim can change the other. */
     boolean overlaps(DataClaim other);
 
-    /** For example {@code volume pg} or {@code /srv/db}. */
+    /** Returns, for example, {@code volume pg} or {@code /srv/db}. */
     String text();
 
     /** A named volume. */
@@ -62,9 +62,9 @@ public sealed interface DataClaim {
     }
 
     /**
-     * The claims of a spec's mounts.
+     * Returns the claims of a spec's mounts.
      *
-     * @param fillIn expands the templates in a source
+     * @param expand expands the templates in a mount source
      */
     static List<DataClaim> of(TaskSpec spec, UnaryOperator<String> fillIn) {
         List<DataClaim> claims = new ArrayList<>();
@@ -73,7 +73,7 @@ public sealed interface DataClaim {
                 claims.add(HostPath.of(fillIn.apply(mount.getSource())));
             } else if (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty()) {
                 claims.add(new Volume(fillIn.apply(mount.getSource())));
-                // The local driver's options can make a volume another name for a directory or a device.
+                // The local driver's options can make a volume an alias of a directory or a device.
                 mount.getVolumeOptions().getDriverConfig().getOptionsList().stream()
                         .filter(option -> !mount.getReadOnly() && isLocalDevice(option))
                         .forEach(device -> claims.add(HostPath.of(fillIn.apply(device.getValue()))));

@@ -24,21 +24,22 @@ import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 
 /**
- * Finds the data of tasks in one state. A slot returns to where it ran with the volume. One that never ran with it takes over data that no
- * slot of its service uses, such as that of a service before or beside it; only when there is none it starts with an empty volume.
+ * Locates the data of tasks in one snapshot of the state. A slot returns to the node on which it last ran with the
+ * volume. A slot that never ran with the volume takes over data that no slot of its service uses, such as that of an
+ * earlier or another service. Only if there is no such data does it start with an empty volume.
  *
- * <p>Thousands of tasks may wait: what concerns a volume or a revision is looked up once.
+ * <p>Lookups are cached per volume and revision, because thousands of tasks may be pending.
  */
 public final class DataLocator {
 
     private record RevisionId(String serviceId, long number) {}
 
-    /** What a spec says of its data. */
+    /** A spec's node-local volumes, and whether its tasks may start away from their data. */
     private record Wishes(List<String> volumes, boolean elsewhere) {
         private static final Wishes NONE = new Wishes(List.of(), true);
     }
 
-    /** Who ran where with a volume. */
+    /** Indexes the slots that ran with one volume, and their nodes. */
     private static final class Whereabouts {
         private final Map<SlotKey, String> homes = new HashMap<>();
         private final Map<String, Set<String>> servicesByNode = new HashMap<>();
@@ -61,14 +62,14 @@ public final class DataLocator {
                         .forEach(slot -> servicesByNode.computeIfAbsent(holder.getNodeId(), none -> new HashSet<>())
                                 .add(slot.getServiceId()));
             }
-            // Where it ran counts before where it may have.
+            // A node on which the slot ran takes precedence over one on which it may have run.
             holders.forEach(holder -> holder.getStartingSlotsList()
                     .stream()
                     .filter(slot -> binds(holder.getNodeId(), slot))
                     .forEach(slot -> homes.putIfAbsent(slot, holder.getNodeId())));
         }
 
-        /** Unless a user let the slot go. */
+        /** True unless a user has released the slot from the node. */
         boolean binds(String node, SlotKey slot) {
             return !releasedFrom.getOrDefault(slot, Set.of()).contains(node);
         }
@@ -82,34 +83,34 @@ public final class DataLocator {
         this.state = state;
     }
 
-    /** Where a task may run. */
+    /** Returns the nodes on which the task's data allows it to run. */
     public DataNodes of(Task task) {
         return of(task, node -> state.liveTasksByNode(task.getServiceId()).getOrDefault(node, 0));
     }
 
     /**
-     * The same while others are being placed.
+     * Like {@link #of(Task)}, for use while other tasks are being placed.
      *
-     * @param liveTasks of its service on a node
+     * @param liveTasks returns the number of the service's live tasks on a node
      */
     public DataNodes of(Task task, ToIntFunction<String> liveTasks) {
         Wishes wanted = wishesOf(task);
         DataNodes all = DataNodes.ANY;
         for (String volume : volumesOf(task)) {
             Whereabouts known = volumes.computeIfAbsent(volume, this::whereabouts);
-            // What is bound to a node has its data there or nowhere.
+            // A pinned task has its data on its own node or nowhere.
             boolean anywhere = wanted.elsewhere || !task.getOnlyNodeId().isEmpty();
             all = all.and(new DataNodes(anywhere ? Optional.empty() : only(volume, task, liveTasks), known.deleting));
         }
         return all;
     }
 
-    /** Whether the task ran where its data is, so that nothing is won if another takes its place. */
+    /** True if the task is on the only node that has its data, so a replacement could not run elsewhere. */
     public boolean isAtHome(Task task) {
         return !task.getNodeId().isEmpty() && of(task).isOnly(task.getNodeId());
     }
 
-    /** The volumes that keep a task from other nodes, with the ids of the nodes that have them. */
+    /** Returns the volumes that tie the task to nodes, each with the ids of the nodes that have it. */
     public SortedMap<String, SortedSet<String>> binding(Task task) {
         SortedMap<String, SortedSet<String>> binding = new TreeMap<>();
         for (String volume : volumesOf(task)) {
@@ -140,7 +141,10 @@ public final class DataLocator {
         return unused.isEmpty() ? Optional.empty() : Optional.of(unused);
     }
 
-    /** Where another task of the slot may be writing to its volumes for the first time, without having been seen at it. */
+    /**
+     * Returns the node on which another task of the slot may be writing to the volume for the first time, without that
+     * having been recorded yet.
+     */
     private Optional<String> nodeOfWorking(String volume, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
@@ -150,7 +154,7 @@ public final class DataLocator {
                 .reduce((older, newer) -> newer);
     }
 
-    /** One that only was prepared, and is taken back, never was to start. */
+    /** A task that was only prepared and then cancelled was never allowed to start. */
     private static boolean mayHaveStarted(Task task) {
         return switch (task.getDesired().getState()) {
             case TASK_STATE_READY -> false;

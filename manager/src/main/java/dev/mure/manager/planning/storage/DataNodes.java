@@ -6,14 +6,15 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Where a task may run for the sake of its data.
+ * The nodes on which a task may run, given the location of its data.
  *
- * @param only ids of the nodes that have it; empty if any node will do; no node if one part of the data is here and another there
- * @param never ids of nodes that are about to delete a volume of that name
+ * @param required the ids of the nodes that have the data; an empty optional if any node is allowed; an empty set if
+ *     the data is split across nodes
+ * @param excluded the ids of nodes that are about to delete a volume of the same name
  */
 public record DataNodes(Optional<SortedSet<String>> only, SortedSet<String> never) {
 
-    /** No data speaks against any node. */
+    /** Allows every node. */
     public static final DataNodes ANY = new DataNodes(Optional.empty(), Collections.emptySortedSet());
 
     public DataNodes {
@@ -25,12 +26,12 @@ public record DataNodes(Optional<SortedSet<String>> only, SortedSet<String> neve
         return only.map(nodes -> nodes.contains(nodeId)).orElse(true) && !never.contains(nodeId);
     }
 
-    /** Whether that node is the only one. */
+    /** True if the given node is the only one that has the data. */
     public boolean isOnly(String nodeId) {
         return only.filter(nodes -> nodes.size() == 1 && nodes.contains(nodeId)).isPresent();
     }
 
-    /** What both allow. */
+    /** Returns the nodes that both allow. */
     DataNodes and(DataNodes other) {
         SortedSet<String> neither = new TreeSet<>(never);
         neither.addAll(other.never);

@@ -15,7 +15,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Says why a task waits for the sake of its data. */
+/** Explains why a task is waiting for the node that has its data. */
 public final class DataWaitReason {
 
     private final ClusterState state;
@@ -27,9 +27,10 @@ public final class DataWaitReason {
     }
 
     /**
-     * For example {@code its data (dbdata) is on n2, which is drained; 'mure volume release dbdata' lets it start empty elsewhere}.
+     * Returns, for example, {@code its data (dbdata) is on n2, which is drained; 'mure volume release dbdata' lets it
+     * start empty elsewhere}.
      *
-     * @param otherwise why nodes that take tasks don't take this one, for example {@code no suitable node (…)}
+     * @param schedulerReason the reason why available nodes reject the task, for example {@code no suitable node (…)}
      */
     public String of(Task task, String otherwise) {
         Map<String, SortedSet<String>> binding = data.binding(task);
@@ -56,7 +57,7 @@ public final class DataWaitReason {
                 : ", " + troubles.getFirst().orElseThrow() + way);
     }
 
-    /** Whether the node would do but for what is wrong with it now. */
+    /** True if the node meets the task's constraints, regardless of its availability, or was removed. */
     private boolean isMeant(Task task, String nodeId) {
         Optional<Node> node = state.node(nodeId);
         return node.isEmpty() || state.revision(task.getServiceId(), task.getRevision())
@@ -64,7 +65,7 @@ public final class DataWaitReason {
                 .isEmpty();
     }
 
-    /** Empty if the node takes tasks. */
+    /** Describes why the node is unavailable; empty if it accepts tasks. */
     private Optional<String> trouble(String nodeId) {
         Optional<Node> known = state.node(nodeId);
         if (known.isEmpty()) {
@@ -88,7 +89,7 @@ public final class DataWaitReason {
                 .collect(Collectors.joining(" or "));
     }
 
-    /** Of a node that was removed. */
+    /** Returns the recorded name of a removed node. */
     private Optional<String> nameBefore(String nodeId) {
         return VolumeRecords.on(state, nodeId)
                 .stream()

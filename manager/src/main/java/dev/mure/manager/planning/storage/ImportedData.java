@@ -9,12 +9,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the tasks of a Docker Swarm wrote is the data of the slots that take over from them, whatever was noted of those volumes before. */
+/**
+ * Records the data that Docker Swarm tasks wrote as belonging to the slots that take over from them, overriding earlier
+ * records of those volumes.
+ */
 public final class ImportedData {
 
     private ImportedData() {}
 
-    /** The volumes of a service that was just made. A global one needs no notes: its slots are bound to their nodes anyway. */
+    /**
+     * Returns the volume records for a newly imported service. A global service needs none, because its slots are
+     * pinned to their nodes anyway.
+     */
     public static Collection<NamedObject> of(ClusterState state, Service service) {
         Map<String, NamedObject> volumes = new TreeMap<>();
         List<String> nodes = service.hasGlobal() ? List.of() : service.getArrival().getNodeIdsList();

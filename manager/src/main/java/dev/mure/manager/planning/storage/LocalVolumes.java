@@ -15,13 +15,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Which volumes of a task have their data on one node. A driver of another name is taken to reach it from everywhere, and so is the engine's
- * own with an option such as {@code type=nfs}.
+ * Determines which of a task's volumes have node-local data. A volume with a non-local driver is assumed to be
+ * reachable from every node, and so is a volume of the local driver with an option such as {@code type=nfs}.
  */
 public final class LocalVolumes {
 
     private static final String LOCAL = "local";
-    /** File systems that other machines serve, or that keep nothing. */
+    /** File system types that are served over the network or that persist nothing. */
     private static final Set<String> ANYWHERE = Set.of("nfs", "nfs3", "nfs4", "cifs", "smb", "smb2", "smb3", "smbfs",
             "9p",
             "ceph", "glusterfs", "lustre", "beegfs", "gpfs", "ocfs2", "gfs2", "fuse.sshfs", "sshfs", "tmpfs", "ramfs");
@@ -30,7 +30,10 @@ public final class LocalVolumes {
 
     private LocalVolumes() {}
 
-    /** Their names as the spec has them, each once. One that tells nodes or tasks apart is no slot's: the user takes care of its data. */
+    /**
+     * Returns the distinct, unexpanded names of a spec's local volumes. Names that are templated per node or per task
+     * are excluded: such a volume belongs to no slot, and the user manages its data.
+     */
     static List<String> in(TaskSpec spec) {
         return spec.getContainer().getMountsCount() == 0
                 ? List.of()
@@ -42,26 +45,33 @@ public final class LocalVolumes {
                         .toList();
     }
 
-    /** Their names for a task. */
+    /** Returns the names of a task's local volumes, with templates expanded. */
     static List<String> of(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(revision -> filledIn(in(revision.getTask()), state, task))
                 .orElse(List.of());
     }
 
-    /** @param names as a spec has them */
+    /**
+     * Expands templates in volume names for a task.
+     *
+     * @param names the names as written in the spec
+     */
     static List<String> filledIn(List<String> names, ClusterState state, Task task) {
         return names.stream().noneMatch(TaskTemplate::isValue)
                 ? names
                 : names.stream().map(name -> ExpandedSpec.value(state, task, name)).distinct().sorted().toList();
     }
 
-    /** Whether a task uses any volume that outlives it. */
+    /** True if the spec mounts a named volume, which outlives the task. */
     public static boolean hasNamed(TaskSpec spec) {
         return named(spec).findAny().isPresent();
     }
 
-    /** Whether a task may write to what outlives it, a volume or a directory of its node: it should not run beside its successor. */
+    /**
+     * True if a task may write to storage that outlives it: a named volume or a directory on its node. Such a task
+     * should not run alongside its successor.
+     */
     public static boolean hasLastingData(TaskSpec spec) {
         return hasNamed(spec) || spec.getContainer()
                 .getMountsList()
@@ -69,14 +79,14 @@ public final class LocalVolumes {
                 .anyMatch(mount -> mount.getType() == Mount.Type.BIND && !mount.getReadOnly());
     }
 
-    /** The same of a task that is there. */
+    /** Like {@link #hasPersistentData(TaskSpec)}, for an existing task. */
     public static boolean hasLastingData(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .filter(revision -> hasLastingData(revision.getTask()))
                 .isPresent();
     }
 
-    /** Whether a task uses that volume. */
+    /** True if the spec mounts the given volume. */
     public static boolean uses(TaskSpec spec, String volume) {
         return named(spec).anyMatch(mount -> mount.getSource().equals(volume));
     }

@@ -13,17 +13,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What goes with a node that is removed: its tasks end, which nobody can observe any more, but nobody starts with an empty volume for that. Who had
- * data there waits until a user lets it go.
+ * Builds the mutations that remove a node. Its tasks are orphaned, because their termination can no longer be observed.
+ * No slot starts with an empty volume as a result: slots that had data on the node wait until a user releases them.
  */
 public final class NodeRemoval {
 
     private NodeRemoval() {}
 
     /**
-     * All of it, for one transaction.
+     * Returns all mutations, to be applied in one transaction.
      *
-     * @param release whether a user lets go who had data there
+     * @param release true if the user also releases the slots that had data on the node
      */
     public static List<Mutation> of(ClusterState state, Node node, boolean release) {
         List<Mutation> mutations = new ArrayList<>();

@@ -25,14 +25,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A machine that was installed anew joins as another node. What the one before left there is the new one's: its containers are ended before
- * anything starts, and its volumes are found again. Nodes that share a machine and are at work have nothing to fear.
+ * Handles a reinstalled host that joins as a new node. The new node inherits what its predecessor left on the host: the
+ * containers are terminated before any task starts, and the volumes are adopted. Active nodes that merely share a host
+ * are not affected.
  */
 public final class PredecessorNodes {
 
     private PredecessorNodes() {}
 
-    /** Whether it has been away for so short a time that it may be back in a moment. */
+    /** True if the node has lost its session but is not down yet, so it may return at any moment. */
     public static boolean isAway(ClusterState state, String nodeId) {
         return state.node(nodeId)
                 .filter(node -> node.getSession().getLostClockMillis() != 0
@@ -40,7 +41,10 @@ public final class PredecessorNodes {
                 .isPresent();
     }
 
-    /** Those whose containers are to be ended: nobody counts on any task of theirs. */
+    /**
+     * Returns the ids of the nodes whose containers must be terminated: nodes that are down or removed, and whose tasks
+     * have all terminated.
+     */
     public static List<String> over(ClusterState state, List<Neighbour> neighbours) {
         return neighbours.stream()
                 .map(Neighbour::getNodeId)
@@ -55,9 +59,10 @@ public final class PredecessorNodes {
     }
 
     /**
-     * What follows from it that a node is where others were.
+     * Returns the mutations for a new node that is on the host of former nodes: orphans their tasks and transfers their
+     * volumes.
      *
-     * @param volumes the names of all that are there
+     * @param volumes the names of all volumes on the host
      */
     public static List<Mutation> replaced(ClusterState state, String heir, List<Neighbour> neighbours,
             List<String> volumes) {
@@ -97,7 +102,9 @@ public final class PredecessorNodes {
                 .build();
     }
 
-    /** The notes went with the node; a service that has the volume tells what it is. */
+    /**
+     * Recreates a volume's record, which was deleted with the node, from the spec of a service that mounts the volume.
+     */
     private static Optional<NamedObject> begin(ClusterState state, String heir, String name, Set<SlotKey> users) {
         return users.stream()
                 .flatMap(user -> state.service(user.getServiceId()).map(service -> task(service, user, heir)).stream())
@@ -115,7 +122,10 @@ public final class PredecessorNodes {
                 .build();
     }
 
-    /** A slot that has its data elsewhere by now does not come back for what it left. */
+    /**
+     * Transfers the volume to the new node. A slot whose data is now elsewhere does not return to the data that it left
+     * behind.
+     */
     private static NamedObject inherited(NamedObject volume, String heir, Set<String> gone, Set<SlotKey> users) {
         List<VolumeHolder> others = new ArrayList<>();
         List<VolumeHolder> merged = new ArrayList<>();

@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Keeps tasks from starting on data that a task of a removed service still uses. Slots order the tasks of one service; nothing else
- * orders a service and the one that is created in its place.
+ * Prevents tasks from starting on data that a task of a removed service still uses. Slots serialize the tasks of one
+ * service, but nothing else serializes a removed service and the service that is created in its place.
  *
- * <p>A task on a node that is down counts as running: it may be, and the node's return shows it.
+ * <p>A task on a node that is down counts as running, because it may be until the node returns and reports otherwise.
  *
  * <p>Caches lookups for one state. Tasks without volumes or bind mounts cost one revision lookup.
  */
 public final class RemovalFence {
 
-    /** A task of a removed service that has not ended, and data that it uses. */
+    /** A task of a removed service that has not terminated, and the data that it uses. */
     public record Blocker(Task task, DataClaim data) {}
 
     private final ClusterState state;
@@ -33,12 +33,15 @@ public final class RemovalFence {
         this.state = state;
     }
 
-    /** Whether a prepared task must not be told to run yet. Without a node it waits for one if any node may have a blocker. */
+    /**
+     * True if a prepared task must not be started yet. A task without a node is held until it has one, if any node may
+     * have a blocker.
+     */
     public boolean holdsBack(Task task) {
         return EffectiveTaskState.unassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
     }
 
-    /** Whether the first task of a new slot must go through the start gate instead of running at once. */
+    /** True if the first task of a new slot must go through the start gate instead of starting immediately. */
     public boolean mayBlock(Service service) {
         return state.currentRevision(service)
                 .filter(revision -> LocalVolumes.hasLastingData(revision.getTask()))
@@ -49,7 +52,7 @@ public final class RemovalFence {
         return LocalVolumes.hasLastingData(state, task) && anyRemoval();
     }
 
-    /** The task that a held-back task waits for on its node. */
+    /** Returns the blocker that a held-back task waits for on its node. */
     public Optional<Blocker> blockerOf(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY && TaskStates.occupies(task)
                 && LocalVolumes.hasLastingData(state, task)
@@ -58,8 +61,8 @@ public final class RemovalFence {
     }
 
     /**
-     * The claims that restrict the nodes of a task without one. Only a task that was told to run has any: it starts wherever it is
-     * placed, whereas a held-back one can wait there.
+     * Returns the claims that restrict the placement of an unassigned task. Only a task with desired state RUNNING has
+     * any, because it starts wherever it is placed, whereas a held-back task can wait there.
      */
     public List<DataClaim> placementClaims(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && mayBlock(task)
@@ -67,12 +70,12 @@ public final class RemovalFence {
                 : List.of();
     }
 
-    /** The task that would be in the way if this one were placed on the node. */
+    /** Returns the blocker that the task would have if it were placed on the node. */
     public Optional<Blocker> blockerOn(String nodeId, Task task) {
         return blockersOn(nodeId).isEmpty() ? Optional.empty() : find(task.toBuilder().setNodeId(nodeId).build());
     }
 
-    /** For example {@code db.1 of a removed service is still stopping on volume pg}. */
+    /** Returns, for example, {@code db.1 of a removed service is still stopping on volume pg}. */
     public String describe(Blocker blocker) {
         return state.service(blocker.task().getServiceId()).map(Service::getName).orElse("") + '.'
                 + blocker.task().getSlot() + " of a removed service is still stopping on " + blocker.data().text();

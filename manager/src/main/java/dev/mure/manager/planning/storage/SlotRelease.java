@@ -13,14 +13,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Lets slots go that are bound to a volume: they may start elsewhere, with an empty one or what is there. The data stays where it is. */
+/**
+ * Releases slots that are tied to a volume, so that they may start on another node, with an empty volume or with the
+ * data that is there. No data is moved or deleted.
+ */
 public final class SlotRelease {
 
     private SlotRelease() {}
 
     /**
-     * The volume without the slots that don't run with it now, and not binding those that wait for it although somebody does; the same if
-     * nobody is to be let go.
+     * Returns the volume record without the slots that are not currently running with the volume. Pending slots that
+     * wait for a node on which other slots still use the volume are marked as released. The record is unchanged if
+     * there is no slot to release.
      */
     public static NamedObject of(ClusterState state, NamedObject volume) {
         List<VolumeHolder> holders = new ArrayList<>();
@@ -41,7 +45,7 @@ public final class SlotRelease {
         return VolumeRecords.with(volume, holders);
     }
 
-    /** It was looked at, and no node that has its data takes it. */
+    /** True if the scheduler has tried the task, and no node that has its data accepts it. */
     private static boolean waits(DataLocator data, Task task) {
         return TaskStates.wanted(task) && !task.getStatus().getError().isEmpty() && data.of(task).only().isPresent();
     }

@@ -14,12 +14,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Which volumes nodes have to delete, and what becomes of that. */
+/** Tracks the volumes that nodes must delete, and the results of these deletions. */
 public final class VolumeDeletions {
 
     private VolumeDeletions() {}
 
-    /** The names of those that a node has to delete. */
+    /** Returns the names of the volumes that the node must delete. */
     public static Set<String> on(ClusterState state, String nodeId) {
         return state.objects(NamedObject.KindCase.VOLUME)
                 .stream()
@@ -29,7 +29,7 @@ public final class VolumeDeletions {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Has all of its nodes delete a volume. */
+    /** Marks a volume for deletion on all nodes that hold it. */
     public static NamedObject order(NamedObject volume) {
         return VolumeRecords.with(volume, volume.getVolume()
                 .getHoldersList()
@@ -43,7 +43,10 @@ public final class VolumeDeletions {
                 .toList());
     }
 
-    /** What agents reported, several of one volume perhaps. */
+    /**
+     * Returns the mutations that record the deletion results that agents reported. Several results may concern the same
+     * volume.
+     */
     public static List<Mutation> noted(ClusterState state, List<NodeObservations> reports) {
         Map<String, NamedObject> next = new TreeMap<>();
         for (NodeObservations report : reports) {

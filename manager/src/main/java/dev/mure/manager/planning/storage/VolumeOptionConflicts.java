@@ -18,18 +18,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A volume keeps the options that it was made with: engines pass over others without a word. What is known of a volume that is in use, or has
- * data, speaks against them; of all else the node's agent tells.
+ * Detects mounts whose options conflict with those of an existing volume. A volume keeps the options that it was
+ * created with, and engines silently ignore different ones. Only volumes that are in use or have recorded data are
+ * checked here; the node's agent reports all other conflicts.
  */
 public final class VolumeOptionConflicts {
 
     private VolumeOptionConflicts() {}
 
     /**
-     * Why a spec would not get what it asks for; empty if nothing is known against it.
+     * Returns the reason why a spec would not get the volume options that it requests; empty if no conflict is known.
      *
-     * @param before
-     *            what it takes the place of: that is as good as it was
+     * @param before the spec that is being replaced; mounts that it already had are not checked again
      */
     public static Optional<String> conflict(ClusterState state, TaskSpec before, TaskSpec after) {
         Set<Mount> known = LocalVolumes.named(before).map(VolumeOptionConflicts::volumeOf).collect(Collectors.toSet());
@@ -58,7 +58,10 @@ public final class VolumeOptionConflicts {
         return rest.isEmpty() ? "no more options" : rest;
     }
 
-    /** Those that the volume is known to have. One that was made by hand has some that nobody said here. */
+    /**
+     * Returns the option sets that the volume is known to have. A manually created volume may have options that no spec
+     * mentions.
+     */
     private static Set<Map<String, String>> there(ClusterState state, String volume) {
         Stream<Map<String, String>> noted = state.objectNamed(NamedObject.KindCase.VOLUME, volume)
                 .stream()
@@ -74,7 +77,7 @@ public final class VolumeOptionConflicts {
                 HashSet::new));
     }
 
-    /** What differs from task to task is left to the agents. */
+    /** True if the mount has no templates. Values that differ per task are left to the agents to check. */
     private static boolean isPlain(Mount mount) {
         return !TaskTemplate.isValue(mount.getSource())
                 && options(mount).values().stream().noneMatch(TaskTemplate::isValue);

@@ -25,10 +25,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Notes on which node a slot ran with a volume that only that node can reach, and forgets what nobody waits for on nodes that were removed. One that
- * is about to start counts too until it is known that it could not, for its node may go down before anybody sees it at work. A task
- * that ended counts as long as it is wanted, which is until the restart policy has dealt with it: later nobody could tell whether its volume
- * was given up meanwhile.
+ * Records the node on which each slot ran with a node-local volume, and prunes the records of removed nodes that no
+ * slot waits for.
+ *
+ * <p>A starting task counts too, until it is known to have failed to start, because its node may go down before the
+ * task is observed running. A terminated task counts only while it is still desired, that is, until the restart policy
+ * has handled it: later it would be impossible to determine whether its volume was released meanwhile.
  */
 public final class VolumePlanner implements Planner {
 
@@ -53,7 +55,7 @@ public final class VolumePlanner implements Planner {
         return plan.build();
     }
 
-    /** Of several tasks at work the youngest counts: it takes over. */
+    /** Records the volumes of one slot. Of several started tasks the newest counts, because it takes over. */
     private static void note(ClusterState state, String serviceId, int slot, Map<String, NamedObject> next) {
         Map<String, Task> users = new TreeMap<>();
         for (Task task : state.tasksOfSlot(serviceId, slot)) {
@@ -69,7 +71,7 @@ public final class VolumePlanner implements Planner {
         }
     }
 
-    /** The slot of a task has its data on the task's node. */
+    /** Records that the task's slot has its data on the task's node. */
     static void noteUse(ClusterState state, String volume, Task task, Map<String, NamedObject> next) {
         next.put(volume, VolumeRecords.with(known(state, volume, task, next), task.getNodeId(),
                 DataLocator.slotOf(task), service -> state.service(service).isEmpty()));
@@ -87,7 +89,10 @@ public final class VolumePlanner implements Planner {
         }
     }
 
-    /** Earlier tasks of its slot on its node: what is noted may be theirs. */
+    /**
+     * True if another task of the slot may have written on the same node, in which case the existing record may stem
+     * from that task.
+     */
     private static boolean mayOthersHaveWritten(ClusterState state, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
@@ -103,7 +108,7 @@ public final class VolumePlanner implements Planner {
                 .orElseGet(() -> VolumeRecords.begin(volume, ExpandedSpec.of(state, user)));
     }
 
-    /** Of one that failed older agents tell it by an exit code only. */
+    /** For a failed task, older agents indicate only by an exit code that it had started. */
     private static boolean hasStarted(Task task) {
         TaskStatus status = task.getStatus();
         return switch (status.getState()) {
@@ -114,7 +119,10 @@ public final class VolumePlanner implements Planner {
         };
     }
 
-    /** Who was let go has arrived, or stays after all: an update was taken back, say. */
+    /**
+     * Clears the release of slots that have finished moving, or that stay after all, for example because an update was
+     * reverted.
+     */
     private static void settle(ClusterState state, Map<String, NamedObject> next) {
         for (NamedObject volume : state.objects(NamedObject.KindCase.VOLUME)) {
             for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
@@ -128,7 +136,7 @@ public final class VolumePlanner implements Planner {
         }
     }
 
-    /** Whether a task of the slot waits for a node, or is to make way for another. */
+    /** True if a task of the slot is waiting for a node or is about to be replaced. */
     private static boolean moves(ClusterState state, Slot slot) {
         List<Task> wanted = slot.wanted();
         return wanted.size() > 1 || wanted.stream()
@@ -138,7 +146,10 @@ public final class VolumePlanner implements Planner {
                         .isPresent());
     }
 
-    /** All volumes if a node is gone, for any may have been there. */
+    /**
+     * Returns the changed volumes, or all volumes if a node was removed, because any of them may have been on that
+     * node.
+     */
     private static List<NamedObject> toLookAt(ClusterState state, Changes changed) {
         return changed.nodes().stream().anyMatch(node -> state.node(node).isEmpty())
                 ? state.objects(NamedObject.KindCase.VOLUME)
@@ -150,7 +161,9 @@ public final class VolumePlanner implements Planner {
                         .toList();
     }
 
-    /** What went with a node that was removed counts as long as somebody waits for it. */
+    /**
+     * True if the holder is retained. The holder of a removed node is retained as long as a slot waits for its data.
+     */
     private static boolean counts(ClusterState state, VolumeHolder holder) {
         return state.node(holder.getNodeId()).isPresent() || (!holder.getRemovedNodeName().isEmpty()
                 && !holder.getDeleting() && VolumeRecords.users(holder).findAny().isPresent());

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** What is known of one volume, and how that changes. */
+/** Reads and updates a volume's record: the nodes that hold its data, and the slots that use it there. */
 public final class VolumeRecords {
 
     private static final Comparator<SlotKey> BY_SLOT =
@@ -22,7 +22,10 @@ public final class VolumeRecords {
 
     private VolumeRecords() {}
 
-    /** A volume that nobody has noted yet; its labels and options are those with which engines make it. */
+    /**
+     * Creates the record of a volume that has none yet, with the labels and options with which engines create the
+     * volume.
+     */
     static NamedObject begin(String name, TaskSpec spec) {
         Mount mount =
                 LocalVolumes.named(spec).filter(other -> other.getSource().equals(name)).findFirst().orElseThrow();
@@ -36,9 +39,11 @@ public final class VolumeRecords {
     }
 
     /**
-     * A slot ran with it on a node. What it left elsewhere stays there, and nobody's.
+     * Records that a slot ran with the volume on a node. Data that the slot left on other nodes stays there, without an
+     * owner.
      *
-     * @param gone whether a service is; its slots make way where others take over
+     * @param isServiceGone tests whether a service id no longer exists; the slots of such a service are dropped from
+     *     the node
      */
     static NamedObject with(NamedObject volume, String nodeId, SlotKey slot, Predicate<String> gone) {
         boolean known = volume.getVolume()
@@ -67,7 +72,7 @@ public final class VolumeRecords {
         return with(volume, holders);
     }
 
-    /** A user lets a slot go although there is data for it: it may start elsewhere. */
+    /** Records that a user released a slot, so that it may start elsewhere although there is data for it. */
     static VolumeHolder released(VolumeHolder holder, SlotKey slot) {
         return holder.getReleasedSlotsList().contains(slot)
                 ? holder
@@ -77,7 +82,7 @@ public final class VolumeRecords {
                         .build();
     }
 
-    /** The slot has settled: from now on it is bound again to where its data is. */
+    /** Clears the release of a slot that has settled, which ties the slot to its data again. */
     static NamedObject settled(NamedObject volume, SlotKey slot) {
         return with(volume, volume.getVolume().getHoldersList().stream().map(holder -> bound(holder, slot)).toList());
     }
@@ -94,7 +99,10 @@ public final class VolumeRecords {
                 : holder;
     }
 
-    /** A slot is about to start with it on a node. What it ran with elsewhere stays its data until it runs here. */
+    /**
+     * Records that a slot is about to start with the volume on a node. The slot's data on another node remains its data
+     * until it runs on this node.
+     */
     static NamedObject starting(NamedObject volume, String nodeId, SlotKey slot) {
         List<VolumeHolder> holders = new ArrayList<>();
         VolumeHolder here = VolumeHolder.newBuilder().setNodeId(nodeId).build();
@@ -118,7 +126,7 @@ public final class VolumeRecords {
         return holder.toBuilder().clearStartingSlots().addAllStartingSlots(others).build();
     }
 
-    /** It could not: there is an empty volume at most. */
+    /** Records that the slot failed to start on the node, which leaves at most an empty volume there. */
     static NamedObject notStarted(NamedObject volume, String nodeId, SlotKey slot) {
         return with(volume, volume.getVolume().getHoldersList().stream()
                 .map(holder -> holder.getNodeId().equals(nodeId) ? withoutStart(holder, slot) : holder)
@@ -129,12 +137,12 @@ public final class VolumeRecords {
         return sorted(Stream.concat(slots.stream(), Stream.of(slot)));
     }
 
-    /** As a holder has them. */
+    /** Returns the distinct slots in the order in which a holder stores them. */
     static List<SlotKey> sorted(Stream<SlotKey> slots) {
         return slots.distinct().sorted(BY_SLOT).toList();
     }
 
-    /** The volumes of which a node has data, or had when it was removed. */
+    /** Returns the volumes of which the node has data, or had data when it was removed. */
     public static List<NamedObject> on(ClusterState state, String nodeId) {
         return state.objects(NamedObject.KindCase.VOLUME)
                 .stream()
@@ -142,7 +150,7 @@ public final class VolumeRecords {
                 .toList();
     }
 
-    /** What a node has of the volume. */
+    /** Returns the node's entry in the volume's record, if any. */
     public static Optional<VolumeHolder> holder(NamedObject volume, String nodeId) {
         return volume.getVolume()
                 .getHoldersList()
@@ -151,17 +159,17 @@ public final class VolumeRecords {
                 .findFirst();
     }
 
-    /** Whose data is there, or may be. */
+    /** Returns the slots whose data is, or may be, on the holder's node. */
     public static Stream<SlotKey> users(VolumeHolder holder) {
         return Stream.concat(holder.getSlotsList().stream(), holder.getStartingSlotsList().stream());
     }
 
-    /** Only what these holders have. */
+    /** Returns the volume with only the matching holders. */
     static NamedObject keeping(NamedObject volume, Predicate<VolumeHolder> holders) {
         return with(volume, volume.getVolume().getHoldersList().stream().filter(holders).toList());
     }
 
-    /** With other holders, in their order. */
+    /** Returns the volume with the given holders, sorted by node id. */
     public static NamedObject with(NamedObject volume, List<VolumeHolder> holders) {
         List<VolumeHolder> sorted = holders.stream().sorted(Comparator.comparing(VolumeHolder::getNodeId)).toList();
         return volume.toBuilder()
@@ -169,7 +177,7 @@ public final class VolumeRecords {
                 .build();
     }
 
-    /** A holder with those of its slots, and of those that may have started. */
+    /** Returns the holder with only the matching slots and starting slots. */
     public static VolumeHolder withSlots(VolumeHolder holder, Predicate<SlotKey> kept) {
         return holder.toBuilder()
                 .clearSlots()

@@ -1,8 +1,8 @@
 /**
- * Where the data of volumes is that only one node can reach, and what that means for the tasks that use them. Pure.
+ * Tracks where the data of node-local volumes is, and the resulting restrictions on the tasks that use them. Pure.
  *
- * <p>Neighbours: {@code scheduler} asks where a task may go, {@code orchestrator} and {@code rollout} how it can be replaced, {@code
- * control} shows and changes what is known.
+ * <p>Related packages: {@code scheduler} queries where a task may be placed, {@code orchestrator} and {@code rollout}
+ * query how it can be replaced, and {@code control} shows and changes the records.
  */
 @NullMarked
 package dev.mure.manager.planning.storage;

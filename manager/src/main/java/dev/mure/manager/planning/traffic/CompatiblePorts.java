@@ -7,7 +7,10 @@ import dev.mure.v1.Route;
 import dev.mure.v1.Routes;
 import java.util.List;
 
-/** What an agent is told of published ports: an older one would take those that it does not know for others. */
+/**
+ * Filters the published ports that are sent to an agent, because an older agent would misinterpret ports that use newer
+ * features.
+ */
 public final class CompatiblePorts {
 
     private CompatiblePorts() {}
@@ -16,7 +19,7 @@ public final class CompatiblePorts {
         return knowsAll(agent, ports) ? ports : ports.stream().filter(port -> AgentCompatibility.knows(agent, port)).toList();
     }
 
-    /** The same in all routes. */
+    /** Filters the ports of all routes for the agent. */
     public static Routes in(Routes routes, NodeDescription agent) {
         if (routes.getChangedList().stream().allMatch(route -> knowsAll(agent, route.getPortsList()))) {
             return routes;

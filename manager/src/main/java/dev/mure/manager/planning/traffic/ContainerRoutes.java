@@ -15,24 +15,27 @@ import dev.mure.v1.Node;
 import dev.mure.v1.Route;
 import java.util.Optional;
 
-/** Tells agents the names of a node's plain containers, in one route per node, so that a change concerns that node only. */
+/**
+ * Builds the routes that carry the names of plain containers to agents. There is one route per node, so that a change
+ * affects only that node's route.
+ */
 final class ContainerRoutes {
 
     private static final String PREFIX = "node:";
 
     private ContainerRoutes() {}
 
-    /** Returns the id of a node's route, which no service can have. */
+    /** Returns the id of a node's route, which cannot collide with a service id. */
     static String id(String nodeId) {
         return PREFIX + nodeId;
     }
 
-    /** Empty if the id is a service's. */
+    /** Returns the id of the node that a route belongs to; empty for a service's route. */
     static Optional<String> nodeOf(String routeId) {
         return routeId.startsWith(PREFIX) ? Optional.of(routeId.substring(PREFIX.length())) : Optional.empty();
     }
 
-    /** Empty if the node has no such containers, or is down. */
+    /** Returns the node's route; empty if the node has no plain containers in attachable networks, or is down. */
     static Optional<Route> of(ClusterState state, String nodeId) {
         return state.node(nodeId).filter(TaskStates::passesOn).filter(MeshNodes::takesPart)
                 .map(node -> node.getContainers().getContainersList().stream()
@@ -44,7 +47,10 @@ final class ContainerRoutes {
                         .setContainers(AttachedContainers.newBuilder().addAllContainers(containers)).build());
     }
 
-    /** A node names only addresses of its own part of attachable networks. */
+    /**
+     * Drops all endpoints that are not in the node's own subnet of an attachable network: a node may report no other
+     * addresses.
+     */
     private static AttachedContainer withOwnEndpoints(ClusterState state, Node node, AttachedContainer container) {
         return container.toBuilder().clearEndpoints()
                 .addAllEndpoints(container.getEndpointsList().stream()

@@ -16,19 +16,22 @@ import java.util.TreeMap;
 /**
  * Decides which held stops stay held for their service's shutdown delay. The delay counts in state time from the moment
  * the task left the routes, so a new leader continues it. It ends early when no other task of the service is ready:
- * proxies then have nowhere else to go, and waiting would only prolong the outage.
+ * proxies then have no other target, and waiting would only prolong the outage.
  */
 public final class DelayedStops {
 
     private final ClusterState state;
     private final Map<String, Long> delayByService = new HashMap<>();
 
-    /** For one state; used by one thread. */
+    /** Creates an instance for one state. Not thread-safe. */
     public DelayedStops(ClusterState state) {
         this.state = state;
     }
 
-    /** State time at which the task's shutdown delay ends; empty if it has none, or its stop was released. */
+    /**
+     * Returns the state time at which the task's shutdown delay ends; empty if the task has no delay, or its stop was
+     * released.
+     */
     public OptionalLong endMillis(Task task) {
         if (!HeldStops.isHeld(state, task) || EffectiveTaskState.lost(state, task) || EffectiveTaskState.givenUp(state, task)) {
             return OptionalLong.empty();
@@ -46,7 +49,7 @@ public final class DelayedStops {
 
     /**
      * Returns the settled routes with the delays that are still running. Only tasks that are held now can stay held, so
-     * a released stop is never taken back.
+     * a release is never revoked.
      */
     public SettledRoutes applyTo(SettledRoutes settled, long nowMillis) {
         Map<String, Long> released = new TreeMap<>();

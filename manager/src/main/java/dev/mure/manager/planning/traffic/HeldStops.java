@@ -18,25 +18,28 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Stops whose order does not reach the agent yet. Planners know nothing of it: for them a task is told to stop when they say so, and takes
- * a little longer.
+ * Identifies held stops: tasks that are to stop, but whose new desired state is not sent to the agent yet. Planners are
+ * unaware of the hold: to them the task was asked to stop, and just takes a little longer.
  */
 public final class HeldStops {
 
-    /** A node that does not confirm holds up a stop for so long at most, in state time. */
+    /** Maximum state time for which a node that does not acknowledge the routes can hold a stop. */
     public static final long LONGEST_MILLIS = 5_000;
-    /** Which agents give a program to accept what came to it. */
+    /** Time that agents give a process to accept the connections that have already reached it. */
     private static final long ACCEPTING_MILLIS = 3_000;
     private static final Comparator<DelayedService> BY_SERVICE = Comparator.comparing(DelayedService::getServiceId);
 
     private HeldStops() {}
 
-    /** Whether a task that is to stop still waits for the routes or for its shutdown delay. Once false it stays so. */
+    /**
+     * True if a stopping task still waits for the routes to settle or for its shutdown delay. Once false, it stays
+     * false.
+     */
     public static boolean isHeld(ClusterState state, Task task) {
         return awaitsRoutes(state, task) || isDelayed(state, task);
     }
 
-    /** Whether the routes are settled, and only the shutdown delay holds the stop. */
+    /** True if the routes are settled and only the shutdown delay holds the stop. */
     public static boolean isDelayed(ClusterState state, Task task) {
         if (!task.hasLeaving() || !TaskStates.running(task) || awaitsRoutes(state, task)) {
             return false;
@@ -47,7 +50,7 @@ public final class HeldStops {
         return position >= 0 && task.getLeaving().getVersion() > delayed.get(position).getReleasedIndex();
     }
 
-    /** Whether any stop is held, or the end of a shutdown delay is still to be recorded. */
+    /** True if any stop is held, or the end of a shutdown delay has yet to be recorded. */
     public static boolean needRelease(ClusterState state) {
         return settled(state).getDelayedCount() > 0 || !in(state).isEmpty();
     }
@@ -57,19 +60,20 @@ public final class HeldStops {
                 && Long.compareUnsigned(task.getLeaving().getVersion(), settled(state).getIndex()) > 0;
     }
 
-    /** What the task's agent is to go by now. */
+    /** Returns the desired state to send to the task's agent: the previous one while the stop is held. */
     public static DesiredState order(ClusterState state, Task task) {
         return isHeld(state, task) ? task.getLeaving().getOrder() : task.getDesired();
     }
 
-    /** The tasks whose stop waits for nodes to confirm routes, by id. */
+    /** Returns the tasks whose stop waits for nodes to acknowledge routes, ordered by id. */
     public static List<Task> in(ClusterState state) {
         List<Task> leaving = state.leavingTasks();
         return leaving.isEmpty() ? leaving : leaving.stream().filter(task -> awaitsRoutes(state, task)).toList();
     }
 
     /**
-     * When the task gets its stop signal, where that takes noticeably long: {@code stops when n2 sends it no more connections}; else empty.
+     * Describes when the task gets its stop signal, if that takes noticeably long:
+     * {@code stops when n2 sends it no more connections}. Otherwise returns an empty string.
      */
     public static String whyLate(ClusterState state, Task task) {
         if (isDelayed(state, task)) {
@@ -97,8 +101,9 @@ public final class HeldStops {
     }
 
     /**
-     * What stopping a task of the service takes at most beside its grace period. Delay and drain period are added, since
-     * an agent that is older, or was restarted in between, does not overlap them.
+     * Returns the maximum time that stopping a task of the service takes in addition to its grace period. Shutdown
+     * delay and drain period are summed, because an agent that is older, or was restarted in between, does not overlap
+     * them.
      */
     public static long longestMillis(Service service) {
         EndpointSpec endpoint = service.getEndpoint();

@@ -13,27 +13,29 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Finds out which stops may go on. Every look sees the whole state and what nodes have confirmed by then, so a new leader only has to be told
- * that again; all that is remembered is since when it was confirmed. Used by one thread.
+ * Determines which held stops can be released. Every check uses the whole state and the nodes' current
+ * acknowledgements, so a new leader only needs those to be reported again; the only memory is the time at which each
+ * index was acknowledged. Not thread-safe.
  */
 public final class RouteConvergence {
 
-    /** So long has a task to take up what had just reached it when the last node confirmed. */
+    /** Time for a task to accept the connections that had just reached it when the last node acknowledged. */
     static final long PAUSE_MILLIS = 100;
-    /** Whoever takes longer to confirm is named. */
+    /** Nodes that take longer than this to acknowledge are listed as awaited. */
     static final long NOTICEABLE_MILLIS = 1_000;
     private static final int MOST_NAMED = 10;
 
     private record Confirmed(long index, long sinceMillis) {}
 
-    /** Each higher than the one before; the first one's pause is over. */
+    /** Indexes acknowledged by all nodes, strictly increasing. Only the first one's grace time can have elapsed. */
     private final Deque<Confirmed> confirmed = new ArrayDeque<>();
 
     /**
-     * Looks at what waits.
+     * Checks which held stops can be released.
      *
-     * @param taken of which state index a node has taken the routes in its present session; 0 if it has not said
-     * @return what to write into the state; empty if nothing has changed
+     * @param ackedIndex returns the state index of the routes that a node has acknowledged in its current session; 0 if
+     *     none
+     * @return the value to write to the state; empty if nothing has changed
      */
     public Optional<SettledRoutes> look(ClusterState state, ToLongFunction<Node> taken, long nowMillis) {
         SettledRoutes settled = new DelayedStops(state).applyTo(settle(state, taken, nowMillis), nowMillis);
@@ -41,8 +43,8 @@ public final class RouteConvergence {
     }
 
     /**
-     * Returns the mutation that records the result of a look. The delays are decided again on the pending state, in which
-     * an earlier look may have released stops already.
+     * Returns the mutation that records the result of a check. Shutdown delays are re-evaluated on the pending state,
+     * in which an earlier check may already have released stops.
      */
     public static Mutation mutation(ClusterState pending, SettledRoutes settled, long nowMillis) {
         return Mutation.newBuilder().setSettleRoutes(new DelayedStops(pending).applyTo(settled, nowMillis)).build();
@@ -79,7 +81,10 @@ public final class RouteConvergence {
         return settled.build();
     }
 
-    /** Up to where all nodes had confirmed it a pause ago. */
+    /**
+     * Records the index that all nodes have acknowledged, and returns the highest such index that is at least
+     * {@link #GRACE_MILLIS} old; 0 if there is none.
+     */
     private long confirmedForLong(long now, long nowMillis) {
         if (confirmed.isEmpty() || confirmed.getLast().index < now) {
             confirmed.add(new Confirmed(now, nowMillis));

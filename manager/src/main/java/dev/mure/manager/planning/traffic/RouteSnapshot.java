@@ -24,21 +24,21 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * All that agents are told of the ways to tasks, and the messages that lead from one such whole to another.
+ * All routing data that agents receive; also builds the messages that take an agent from one snapshot to another.
  *
- * @param services by id; also the routes of {@link ContainerRoutes}
- * @param removedNodes their ids
+ * @param services the routes by service id, including those of {@link ContainerRoutes}
+ * @param removedNodes the ids of removed nodes
  */
 public record RouteSnapshot(Map<String, Route> services, List<String> removedNodes, Mesh mesh) {
 
     public static final RouteSnapshot NONE = new RouteSnapshot(Map.of(), List.of(), Mesh.getDefaultInstance());
 
-    /** Returns the routes for an agent that does not know stored network layouts. */
+    /** Returns the routes for an agent that does not support stored network layouts. */
     public RouteSnapshot withoutLayouts() {
         return new RouteSnapshot(services, removedNodes, NetworkLayouts.forOlderAgents(mesh));
     }
 
-    /** The same after a change of the state. */
+    /** Returns this snapshot updated for a state change. */
     public RouteSnapshot after(ClusterState state, StateDelta delta) {
         boolean cluster = delta.restored() || delta.cluster();
         return new RouteSnapshot(servicesAfter(state, delta),
@@ -84,9 +84,9 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
     }
 
     /**
-     * For an agent that was told nothing yet.
+     * Returns the messages of a full sync, for an agent that has received no routes yet.
      *
-     * @param index of a state that has these routes
+     * @param index the index of a state that has these routes
      */
     public List<Routes> complete(long index) {
         return messages(index, Routes.newBuilder().setComplete(true).setMesh(mesh).addAllRemovedNodeIds(removedNodes),
@@ -94,9 +94,9 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
     }
 
     /**
-     * For an agent that has older ones; at least one message.
+     * Returns the incremental update for an agent that has an older snapshot; at least one message.
      *
-     * @param byTargets whether the agent knows {@link TargetChanges}
+     * @param supportsTargetChanges true if the agent supports {@link TargetChanges}
      */
     public List<Routes> since(RouteSnapshot told, long index, boolean byTargets) {
         Routes.Builder first = Routes.newBuilder();
@@ -118,7 +118,7 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
                 .toList();
     }
 
-    /** A later route without the targets that it has here already. */
+    /** Returns a newer route with its targets encoded as changes relative to this snapshot. */
     private Route shortened(Route later) {
         Route before = services.get(later.getServiceId());
         if (before == null) {

@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The way from the published ports and the networks of a service to its tasks, read off the state. */
+/** Derives from the state the route from a service's published ports and networks to its tasks. */
 public final class ServiceRoutes {
 
     private ServiceRoutes() {}
 
-    /** Empty if nobody is to reach the service. */
+    /** Returns the service's route; empty if the service is removed, or has neither ports nor networks. */
     public static Optional<Route> of(ClusterState state, String serviceId) {
         return state.service(serviceId).filter(service -> !service.getRemoved()).flatMap(service -> {
             List<RouteNetwork> networks = networks(state, service);
@@ -40,7 +40,7 @@ public final class ServiceRoutes {
                 .setServiceId(service.getId())
                 .setServiceName(service.getName())
                 .setStack(StackLabel.in(service.getLabelsList()).orElse(""))
-                // The swarm still answers on them.
+                // While an import is held, the swarm still serves these ports.
                 .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllNetworks(networks);
         boolean othersComing = false;
@@ -62,12 +62,15 @@ public final class ServiceRoutes {
                 route.addAway(target(service, task, node.get()).clearTrafficAddress());
             }
         }
-        // Nothing takes the place of a task that is bound to its node.
+        // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
                 && (route.getAwayCount() == 0 || othersComing)).build();
     }
 
-    /** From its assignment on, so that a program can resolve its own slot's name in its first moment. */
+    /**
+     * True from the task's assignment until it runs, so that a process can resolve its own slot's name as soon as it
+     * starts.
+     */
     private static boolean isStarting(Task task) {
         return task.getAddressesCount() > 0 && TaskStates.wanted(task)
                 && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING);
@@ -107,7 +110,10 @@ public final class ServiceRoutes {
                 .toList();
     }
 
-    /** Those of the current spec; where it is not in the network any more, the last ones before. */
+    /**
+     * Returns the aliases in the current spec or, if that is no longer attached to the network, in the latest revision
+     * that was.
+     */
     private static List<String> aliases(ClusterState state, Service service, String network) {
         return Stream.concat(
                 state.revisionsOf(service.getId()).stream(),

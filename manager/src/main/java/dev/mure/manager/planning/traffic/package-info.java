@@ -1,8 +1,9 @@
 /**
- * Where nodes pass on what comes to published ports, and how a task ends without losing a connection: it leaves the routes first, and is told
- * to stop when no node goes by older ones. Pure.
+ * Computes the routes by which nodes proxy traffic from published ports to tasks, and lets tasks stop without losing a
+ * connection: a task first leaves the routes, and is asked to stop once no node uses older routes. Pure.
  *
- * <p>Neighbours: {@code dispatcher} sends the routes and collects what agents confirm; {@code leader} has the confirmations looked at.
+ * <p>Related packages: {@code dispatcher} sends the routes and collects the agents' acknowledgements; {@code leader}
+ * evaluates the acknowledgements.
  */
 @NullMarked
 package dev.mure.manager.planning.traffic;

@@ -20,8 +20,8 @@ import java.util.Iterator;
 import java.util.NoSuchElementException;
 
 /**
- * The content of a backup, format 1: a {@link SnapshotHeader} without Raft's position, then as many {@link SnapshotRecord}s as it says,
- * each with its length in front.
+ * Reads and writes the content of a backup, format 1: a {@link SnapshotHeader} without the Raft position, then the
+ * number of {@link SnapshotRecord}s that the header specifies. Each message is length-prefixed.
  */
 public final class BackupContent {
 
@@ -31,10 +31,10 @@ public final class BackupContent {
     private BackupContent() {}
 
     /**
-     * What a backup of a state says of itself.
+     * Builds the header for a backup of the state.
      *
      * @param takenAt wall time
-     * @param mureVersion of this build
+     * @param mureVersion the running version
      */
     public static BackupHeader header(ClusterState state, Instant takenAt, String mureVersion) {
         Cluster cluster = state.cluster().orElse(Cluster.getDefaultInstance());
@@ -51,7 +51,7 @@ public final class BackupContent {
                 .build();
     }
 
-    /** Writes a state. The target is not closed. */
+    /** Writes the state. Does not close the stream. */
     public static void write(ClusterState state, OutputStream out) throws IOException {
         CodedOutputStream coded = CodedOutputStream.newInstance(out, BUFFER_BYTES);
         writeDelimited(coded, state.snapshotHeader().build());
@@ -67,11 +67,12 @@ public final class BackupContent {
     }
 
     /**
-     * Reads a state back.
+     * Reads the state from a backup's content.
      *
-     * @param header of the backup
-     * @throws UnsupportedEntryException if a newer build wrote it
-     * @throws IOException if the source can't be read, or does not hold a whole state; says what is wrong with it
+     * @param header the backup's header
+     * @throws UnsupportedEntryException if a newer version wrote the backup
+     * @throws IOException if the stream cannot be read or does not hold a complete state; the message describes the
+     *     problem
      */
     public static ClusterState read(BackupHeader header, InputStream in) throws IOException {
         requireKnown(header);
@@ -105,7 +106,7 @@ public final class BackupContent {
                 && state.index() == header.getIndex();
     }
 
-    /** The records as they are read, so that the content is never in memory as a whole beside the state. */
+    /** Reads records lazily, so that the whole content is never in memory alongside the state. */
     private static final class Records implements Iterator<SnapshotRecord> {
 
         private final CodedInputStream in;
@@ -138,7 +139,7 @@ public final class BackupContent {
         }
     }
 
-    /** Carries an error out of the iteration. */
+    /** Carries an {@link IOException} out of the iterator. */
     private static final class UnreadableRecord extends RuntimeException {
 
         private static final long serialVersionUID = 1L;

@@ -1,4 +1,4 @@
-/** The state as the content of a backup: the same records as those of a snapshot, as one stream of bytes. */
+/** Serializes the state as the content of a backup: the same records as in a snapshot, as one byte stream. */
 @NullMarked
 package dev.mure.manager.replication.backup;
 

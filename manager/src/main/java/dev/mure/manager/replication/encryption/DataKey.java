@@ -5,15 +5,15 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A key of the cluster, the same on all of its managers. What is stored is never encrypted with it directly but with what is derived
- * from it ({@link MessageKey}).
+ * A cluster-wide encryption key, the same on all managers. Stored data is never encrypted with it directly, only with
+ * keys derived from it ({@link MessageKey}).
  *
- * @param id counts up from 1; a newer key has a higher one
+ * @param id counts up from 1; a newer key has a higher id
  * @param secret 256 bits
  */
 public record DataKey(int id, SecretKey secret) {
 
-    /** Length of a key. */
+    /** Key length. */
     static final int BYTES = 32;
 
     public DataKey {
@@ -22,24 +22,23 @@ public record DataKey(int id, SecretKey secret) {
         }
     }
 
-    /** The key of these bytes. */
     public static DataKey of(int id, byte[] bytes) {
         return new DataKey(id, new SecretKeySpec(bytes, "HKDF"));
     }
 
-    /** A new key, unguessable if the source is a secure one. */
+    /** Generates a key, which is unpredictable if {@code random} is cryptographically secure. */
     public static DataKey fresh(int id, RandomGenerator random) {
         byte[] bytes = new byte[BYTES];
         random.nextBytes(bytes);
         return of(id, bytes);
     }
 
-    /** Its bytes, for whoever hands it over. */
+    /** Returns the raw key bytes, for distributing the key. */
     public byte[] encoded() {
         return secret.getEncoded();
     }
 
-    /** Without the key: this is what gets into logs. */
+    /** Omits the secret, because this string appears in logs. */
     @Override
     public String toString() {
         return "DataKey[" + id + "]";

@@ -6,17 +6,17 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The data keys of this manager while it runs. What is added is in the key file when the call returns. Thread-safe. */
+/** Holds a running manager's data keys. An added key is in the key file when the call returns. Thread-safe. */
 public final class DataKeys {
 
-    /** Where they outlive the process. */
+    /** Persistent storage for the keys. */
     @FunctionalInterface
     public interface Store {
 
         /**
-         * Keeps them in place of what was kept before.
+         * Replaces the stored keys.
          *
-         * @param lock with which they are locked
+         * @param lock the lock that protects the keys
          */
         void keep(KeyRing ring, KeyLock lock) throws IOException;
     }
@@ -29,10 +29,10 @@ public final class DataKeys {
     private KeyLock lock;
 
     /**
-     * Begins with what is kept already.
+     * Creates an instance with the keys that are already stored.
      *
-     * @param lock with which it is locked
-     * @param random where salts and nonces come from; a secure one
+     * @param lock the lock that protects the stored keys
+     * @param random a cryptographically secure source of salts and nonces
      */
     public DataKeys(KeyRing ring, KeyLock lock, Store store, RandomGenerator random) {
         this.random = random;
@@ -45,7 +45,7 @@ public final class DataKeys {
         return ring;
     }
 
-    /** So many bytes that nobody can guess and that never come again. */
+    /** Returns unpredictable bytes that are, in practice, never repeated. */
     byte[] randomBytes(int length) {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
@@ -53,28 +53,28 @@ public final class DataKeys {
     }
 
     /**
-     * Adds keys, as far as they are not there.
+     * Adds the keys that are not in the ring yet.
      *
-     * @throws IOException if they can't be kept; then they are not added
+     * @throws IOException if the keys cannot be stored, in which case they are not added
      */
     public synchronized void add(Collection<DataKey> keys) throws IOException {
         change(ring.with(keys), lock);
     }
 
     /**
-     * Adds keys that must not lie there for a moment without a lock.
+     * Adds keys and applies a lock in one step, so that the keys are never on disk unlocked.
      *
-     * @param given how the state that they come with says that they are locked; not taken if the present lock is newer
-     * @throws IOException if they can't be kept; then nothing changed
+     * @param newLock the lock according to the state that introduced the keys; ignored if the current lock is newer
+     * @throws IOException if the keys cannot be stored, in which case nothing has changed
      */
     public synchronized void add(Collection<DataKey> keys, KeyLock given) throws IOException {
         change(ring.with(keys), given.since() > lock.since() ? given : lock);
     }
 
     /**
-     * Locks them so from now on, unless they are or the present lock is newer.
+     * Protects the keys with the given lock, unless it is already in use or the current lock is newer.
      *
-     * @throws IOException if they can't be kept; they are as they were
+     * @throws IOException if the keys cannot be stored, in which case nothing has changed
      */
     public synchronized void lockWith(KeyLock next) throws IOException {
         if (next.since() > lock.since() && !ring.keys().isEmpty()) {

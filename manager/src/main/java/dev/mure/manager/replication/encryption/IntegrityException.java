@@ -2,7 +2,7 @@ package dev.mure.manager.replication.encryption;
 
 import java.io.IOException;
 
-/** What was read is not what was encrypted with that key: it is damaged, or somebody changed it. */
+/** Thrown when encrypted data fails authentication: it is corrupt or was tampered with. */
 public final class IntegrityException extends IOException {
 
     private static final long serialVersionUID = 1L;

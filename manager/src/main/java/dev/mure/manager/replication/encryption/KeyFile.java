@@ -19,8 +19,9 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The data keys of a manager in its data directory, in {@code data-keys}, encrypted: with autolock by the unlock key, which lies nowhere on
- * this machine; without by a key in {@code data-keys.kek} beside it. Only the owner may read either.
+ * Stores a manager's data keys, encrypted, in the file {@code data-keys} of its data directory. With autolock they are
+ * encrypted with the unlock key, which is stored nowhere on this host; without autolock, with the key encryption key
+ * (KEK) in {@code data-keys.kek}. Both files are readable only by their owner.
  */
 public final class KeyFile {
 
@@ -30,14 +31,14 @@ public final class KeyFile {
     private final Path besideIt;
     private final RandomGenerator random;
 
-    /** What is in the file. */
+    /** The parsed file. */
     private record Content(String clusterId, boolean locked, long since, ByteString salt, ByteString nonce,
             ByteString keys) {}
 
     /**
-     * That of a node; nothing is read yet.
+     * Refers to a node's key file without reading it.
      *
-     * @param random where keys come from; a secure one
+     * @param random a cryptographically secure source of keys
      */
     public KeyFile(DataDirectory node, RandomGenerator random) {
         file = node.resolve("data-keys");
@@ -45,30 +46,30 @@ public final class KeyFile {
         this.random = random;
     }
 
-    /** Where it is, for messages. */
+    /** Returns the file's path, for messages. */
     public Path path() {
         return file;
     }
 
-    /** Whether it can be read with the unlock key only. */
+    /** True if the file can be decrypted only with the unlock key. */
     public boolean locked() throws IOException {
         return Files.exists(file) && read().locked;
     }
 
-    /** Keeps the keys of a new cluster, not locked, for good when it returns. */
+    /** Stores the keys of a new cluster, unlocked. They are durable when this method returns. */
     public DataKeys create(KeyRing ring) throws IOException {
         write(ring, KeyLock.NONE);
         return new DataKeys(ring, KeyLock.NONE, this::write, random);
     }
 
     /**
-     * The keys in the file; none if there is no file, as builds before encryption had none.
+     * Loads the keys. Returns an empty ring if the file does not exist, as with versions that predate encryption.
      *
      * @param clusterId the cluster that the directory belongs to
-     * @param given the unlock key, where somebody gave one; not looked at if the file is not locked
-     * @throws LockedException if it is locked and no key was given
-     * @throws WrongUnlockKeyException if it is locked with another key
-     * @throws IOException if it can't be read
+     * @param unlockKey the unlock key, if the user provided one; ignored if the file is not locked
+     * @throws LockedException if the file is locked and no key was provided
+     * @throws WrongUnlockKeyException if the file is locked with a different key
+     * @throws IOException if the file cannot be read
      */
     public DataKeys open(String clusterId, Optional<UnlockKey> given)
             throws IOException, LockedException, WrongUnlockKeyException {
@@ -87,10 +88,10 @@ public final class KeyFile {
     }
 
     /**
-     * The keys in the file, which is locked.
+     * Loads the keys from a locked file.
      *
-     * @throws WrongUnlockKeyException if it is locked with another key
-     * @throws IOException if it can't be read
+     * @throws WrongUnlockKeyException if the file is locked with a different key
+     * @throws IOException if the file cannot be read
      */
     public DataKeys unlock(String clusterId, UnlockKey key) throws IOException, WrongUnlockKeyException {
         try {
@@ -120,7 +121,7 @@ public final class KeyFile {
         return new DataKeys(decrypted(content, key), new KeyLock(lock, content.since), this::write, random);
     }
 
-    /** The keys go with the log that they are for. */
+    /** Moves the key files to another directory, to keep them with the log that they decrypt. */
     public void moveTo(Path directory) throws IOException {
         for (Path part : new Path[]{file, besideIt}) {
             if (Files.exists(part)) {
@@ -129,7 +130,10 @@ public final class KeyFile {
         }
     }
 
-    /** The key beside it is there before the file needs it, and goes when the file does not need it any more. */
+    /**
+     * Writes the key file. The KEK file is created before the key file needs it, and deleted only once the key file no
+     * longer does.
+     */
     private void write(KeyRing ring, KeyLock lock) throws IOException {
         boolean locked = lock.key().isPresent();
         if (!locked && !Files.exists(besideIt)) {

@@ -3,13 +3,14 @@ package dev.mure.manager.replication.encryption;
 import java.util.Optional;
 
 /**
- * What the data keys of a manager are locked with.
+ * The lock that protects a manager's data keys.
  *
- * @param key empty: nothing; whoever reads the directory has them
- * @param since state index at which that was so; an older state does not change it, as the state of a manager that was just started is
+ * @param key the unlock key; if empty, read access to the data directory is enough to get the keys
+ * @param sinceIndex the state index at which this lock applied; an older state, such as that of a manager that has just
+ *     started, does not override it
  */
 public record KeyLock(Optional<UnlockKey> key, long since) {
 
-    /** Not locked, since ever. */
+    /** No lock; any later state overrides it. */
     public static final KeyLock NONE = new KeyLock(Optional.empty(), 0);
 }

@@ -2,15 +2,15 @@ package dev.mure.manager.replication.encryption;
 
 import java.io.IOException;
 
-/** What was read is encrypted with a data key that this manager does not have. */
+/** Thrown when data is encrypted with a data key that this manager does not have. */
 public final class KeyMissingException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Names the key.
+     * Creates an exception that names the missing key.
      *
-     * @param what is encrypted with it
+     * @param description describes the encrypted data
      */
     KeyMissingException(String what, int keyId, KeyRing ring) {
         super(what + " is encrypted with data key " + keyId + ", and this manager has "

@@ -12,15 +12,17 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * The data keys of a cluster that a manager has. The newest encrypts, the older ones read what was written before. A ring without a
- * key belongs to a cluster that stores everything in clear, as builds before encryption made them.
+ * The cluster's data keys that a manager has. The newest key encrypts; older keys decrypt data written earlier. An
+ * empty ring belongs to a cluster that stores everything in plaintext, as created by versions that predate encryption.
  *
- * @param clusterId part of everything that is encrypted
- * @param keys by id, at most {@link #KEPT}
+ * @param clusterId bound into everything that is encrypted
+ * @param keys by id, at most {@link #MAX_KEYS}
  */
 public record KeyRing(String clusterId, SortedMap<Integer, DataKey> keys) {
 
-    /** So many keys are kept, the newest. What an older one encrypted is read by nobody any more after so many rotations. */
+    /**
+     * Number of newest keys to retain. After that many rotations, data encrypted with an older key is no longer read.
+     */
     public static final int KEPT = 32;
 
     public KeyRing {
@@ -31,43 +33,42 @@ public record KeyRing(String clusterId, SortedMap<Integer, DataKey> keys) {
         keys = Collections.unmodifiableSortedMap(kept);
     }
 
-    /** Without a key. */
     public static KeyRing empty(String clusterId) {
         return new KeyRing(clusterId, Collections.emptySortedMap());
     }
 
-    /** With one new key. */
+    /** Returns a ring with one newly generated key. */
     public static KeyRing fresh(String clusterId, int id, RandomGenerator random) {
         return empty(clusterId).with(List.of(DataKey.fresh(id, random)));
     }
 
-    /** The key that encrypts; empty if nothing is encrypted. */
+    /** Returns the key to encrypt with; empty if encryption is off. */
     public Optional<DataKey> newest() {
         return keys.isEmpty() ? Optional.empty() : Optional.of(keys.lastEntry().getValue());
     }
 
-    /** Id of the newest key; 0 if there is none. */
+    /** Returns the id of the newest key; 0 if there is none. */
     public int newestId() {
         return newest().map(DataKey::id).orElse(0);
     }
 
     /**
-     * A key of the ring.
+     * Returns the key with the given id.
      *
-     * @param what is encrypted with it, for the message
+     * @param description describes the encrypted data, for the error message
      */
     DataKey find(int id, String what) throws KeyMissingException {
         return Optional.ofNullable(keys.get(id)).orElseThrow(() -> new KeyMissingException(what, id, this));
     }
 
-    /** With these keys too. */
+    /** Returns a ring that also has the given keys. */
     public KeyRing with(Collection<DataKey> more) {
         TreeMap<Integer, DataKey> all = new TreeMap<>(keys);
         more.forEach(key -> all.put(key.id(), key));
         return new KeyRing(clusterId, all);
     }
 
-    /** For the key file and for managers that join. */
+    /** Serializes the ring, for the key file and for joining managers. */
     public DataKeyRing message() {
         DataKeyRing.Builder message = DataKeyRing.newBuilder();
         keys.values().forEach(key -> message.addKeysBuilder()
@@ -77,15 +78,15 @@ public record KeyRing(String clusterId, SortedMap<Integer, DataKey> keys) {
     }
 
     /**
-     * The keys of a message.
+     * Returns the keys in a serialized ring.
      *
-     * @throws IllegalArgumentException if one of them is none
+     * @throws IllegalArgumentException if a key is invalid
      */
     public static List<DataKey> keys(DataKeyRing message) {
         return message.getKeysList().stream().map(key -> DataKey.of(key.getId(), key.getKey().toByteArray())).toList();
     }
 
-    /** Their ids: this is what gets into logs. */
+    /** Lists only the key ids, because this string appears in logs. */
     @Override
     public String toString() {
         return keys.keySet().stream().map(String::valueOf).collect(Collectors.joining(", "));

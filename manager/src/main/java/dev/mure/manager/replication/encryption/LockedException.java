@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.encryption;
 
-/** The data keys are locked, and no key was given to unlock them. */
+/** Thrown when the data keys are locked and no unlock key was provided. */
 public final class LockedException extends Exception {
 
     private static final long serialVersionUID = 1L;

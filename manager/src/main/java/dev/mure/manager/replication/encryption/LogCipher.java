@@ -7,18 +7,18 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts payloads of the log and decrypts them. The leader encrypts once and every member stores the same bytes, so nonces must be
- * unique over all members that ever lead with a data key: each process takes its own salt, and with it a key that nobody else uses,
- * and random nonces under that. Thread-safe.
+ * Encrypts and decrypts log payloads. The leader encrypts once and every member stores the same bytes, so nonces must
+ * be unique across all members that ever lead with a data key: each process picks its own salt, and thereby a derived
+ * key that no other process uses, and uses random nonces under that key. Thread-safe.
  */
 public final class LogCipher {
 
     private static final String PURPOSE = "mure log";
 
-    /** Far below the 2^32 messages that one key is good for. */
+    /** Far below the limit of 2^32 messages per key. */
     private static final int MESSAGES_PER_SALT = 1 << 24;
 
-    /** A derived key with what it was derived from. */
+    /** A derived key, with the data key id and the salt that it was derived from. */
     private record Derived(int keyId, ByteString salt, MessageKey key) {}
 
     private final DataKeys keys;
@@ -27,25 +27,25 @@ public final class LogCipher {
     private final Object opening = new Object();
     private @Nullable Derived sealer;
     private int sealed;
-    /** Entries of one leader follow one another. */
+    /** Cached, because the entries of one leader are consecutive. */
     private @Nullable Derived opener;
 
-    /** The cipher of one member. */
+    /** Creates the log cipher of one member. */
     public LogCipher(DataKeys keys) {
         this(keys, PURPOSE);
     }
 
     /**
-     * A cipher for something else.
+     * Creates a cipher for data other than the log.
      *
-     * @param purpose what it encrypts, so that it can't pass for a part of the log
+     * @param purpose separates the derived keys, so that the data cannot be passed off as a log entry
      */
     LogCipher(DataKeys keys, String purpose) {
         this.keys = keys;
         this.purpose = purpose;
     }
 
-    /** Puts a payload into an envelope, encrypted with the newest key; in clear if there is none. */
+    /** Wraps a payload in an envelope, encrypted with the newest key, or in plaintext if there is no key. */
     public Envelope seal(int format, byte[] payload) {
         KeyRing ring = keys.ring();
         if (ring.newest().isEmpty()) {
@@ -77,11 +77,11 @@ public final class LogCipher {
     }
 
     /**
-     * Takes a payload out of an envelope.
+     * Returns the decrypted payload of an envelope.
      *
-     * @param what is read, for messages
-     * @throws KeyMissingException if it is encrypted with a key that is not there
-     * @throws IntegrityException if it is not what was put in
+     * @param description describes the data, for error messages
+     * @throws KeyMissingException if the payload is encrypted with a key that is not in the ring
+     * @throws IntegrityException if the payload fails authentication
      */
     public ByteString open(Envelope envelope, String what) throws KeyMissingException, IntegrityException {
         if (envelope.getKeyId() == 0) {

@@ -11,9 +11,9 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.HKDFParameterSpec;
 
 /**
- * A key for messages of one kind, derived from a longer-lived one and a salt by HKDF-SHA256 (RFC 5869): AES-256-GCM (NIST SP 800-38D)
- * with nonces of 96 bits. With random nonces it is good for 2^32 messages, so whoever seals takes a new salt in time; the key above
- * is never worn out. Used by one thread at a time.
+ * An AES-256-GCM key (NIST SP 800-38D, 96-bit nonces) for one kind of message, derived from a longer-lived key and a
+ * salt with HKDF-SHA256 (RFC 5869). With random nonces it is safe for 2^32 messages, so callers switch to a new salt
+ * before that; the parent key never reaches a usage limit. Not thread-safe.
  */
 final class MessageKey {
 
@@ -33,9 +33,9 @@ final class MessageKey {
     }
 
     /**
-     * Derives one.
+     * Derives a key.
      *
-     * @param purpose what is sealed with it; a message of one purpose can't pass for one of another
+     * @param purpose the kind of message; a message sealed for one purpose cannot be opened for another
      */
     static MessageKey derive(SecretKey from, byte[] salt, String purpose) {
         try {
@@ -51,11 +51,11 @@ final class MessageKey {
     }
 
     /**
-     * Encrypts.
+     * Encrypts a message.
      *
-     * @param nonce never used before with this key
-     * @param associated what must be the same when it is opened
-     * @return the text's length and 16 bytes
+     * @param nonce must never have been used with this key
+     * @param associatedData must be the same when the message is opened
+     * @return the ciphertext, 16 bytes longer than the plaintext
      */
     byte[] seal(byte[] nonce, byte[] associated, byte[] text) {
         try {
@@ -68,10 +68,10 @@ final class MessageKey {
     }
 
     /**
-     * Decrypts.
+     * Decrypts a message.
      *
-     * @param what is read, for the message
-     * @throws IntegrityException if it is not what was sealed with this key, nonce and associated data
+     * @param description describes the data, for the error message
+     * @throws IntegrityException if the message was not sealed with this key, nonce and associated data
      */
     byte[] open(byte[] nonce, byte[] associated, byte[] sealed, String what) throws IntegrityException {
         try {

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Text in files of a manager, encrypted with the data keys; in clear if there are none. */
+/** Encrypts the content of a manager's text files with the data keys; does not encrypt if there are no keys. */
 public final class SecretText implements SecretCipher {
 
     private static final String PURPOSE = "mure file";
@@ -26,7 +26,7 @@ public final class SecretText implements SecretCipher {
         return Base64.getEncoder().encodeToString(sealed.toByteArray()) + '\n';
     }
 
-    /** What a build before encryption wrote is taken as it is. */
+    /** Returns plain PEM, written by a version that predates encryption, unchanged. */
     @Override
     public String reveal(String kept) throws IOException {
         if (kept.startsWith(PEM)) {

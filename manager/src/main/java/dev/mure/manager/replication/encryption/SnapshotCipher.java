@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encrypts or decrypts the records of one snapshot file, one after the other. Each file has a key of its own, so a record's number is
- * its nonce; and as that and the header are part of what is authenticated no record can be left out, moved or taken from another file.
+ * Encrypts or decrypts the records of one snapshot file, in order. Each file has its own key, so a record's number
+ * serves as its nonce. Because the number and the header are both authenticated, no record can be omitted, reordered or
+ * copied from another file.
  */
 public final class SnapshotCipher {
 
@@ -28,10 +29,10 @@ public final class SnapshotCipher {
     }
 
     /**
-     * Adds to the header of a new file how it is encrypted: with the newest key, which a member that lacks it finds in the header, in
-     * the wrapping of the key before. A ring without a key leaves the header alone.
+     * Adds the encryption parameters to a new file's header. The file is encrypted with the newest key; a member that
+     * lacks that key finds it in the header, wrapped with the previous key. With an empty ring the header is unchanged.
      *
-     * @param settled every manager has the keys up to this one, so that they are not handed on
+     * @param confirmedKeyId every manager has the keys up to this id, so they are not included
      */
     public static void prepare(SnapshotHeader.Builder header, DataKeys keys, int settled) {
         KeyRing ring = keys.ring();
@@ -62,9 +63,9 @@ public final class SnapshotCipher {
     }
 
     /**
-     * The keys in a header that this manager lacks and can unwrap.
+     * Returns the keys in a header that this manager lacks and can unwrap.
      *
-     * @throws IntegrityException if one of them is not what was wrapped
+     * @throws IntegrityException if a wrapped key fails authentication
      */
     public static List<DataKey> handedOn(SnapshotHeader header, KeyRing ring) throws IntegrityException {
         List<DataKey> found = new ArrayList<>();
@@ -83,10 +84,10 @@ public final class SnapshotCipher {
     }
 
     /**
-     * For a file with that header, from its first record on.
+     * Returns the cipher for a file with the given header, positioned at the first record.
      *
-     * @param header with a key id
-     * @param bytes the header as it lies in the file
+     * @param header must have a key id
+     * @param headerBytes the header as stored in the file
      */
     public static SnapshotCipher of(SnapshotHeader header, byte[] bytes, KeyRing ring) throws KeyMissingException {
         DataKey key = ring.find(header.getKeyId(), "the snapshot");
@@ -103,7 +104,7 @@ public final class SnapshotCipher {
     /**
      * Decrypts the next record.
      *
-     * @throws IntegrityException if it is not what was encrypted as the next one of this file
+     * @throws IntegrityException if the data was not encrypted as the next record of this file
      */
     public ByteString open(ByteString sealed) throws IntegrityException {
         long number = records;

@@ -9,8 +9,8 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * What unlocks managers that were started again while autolock is on: {@code MUREKEY-1-} and 256 random bits in 43 characters of
- * base 64. Formed as SwarmKit's, from which only the first word differs.
+ * The key that unlocks a restarted manager while autolock is on: {@code MUREKEY-1-} followed by 256 random bits as 43
+ * Base64 characters. The format is SwarmKit's, except for the first word.
  *
  * @param secret 256 bits
  */
@@ -19,7 +19,7 @@ public record UnlockKey(SecretKey secret) {
     private static final String PREFIX = "MUREKEY-1-";
     private static final Pattern FORM = Pattern.compile(PREFIX + "([A-Za-z0-9+/]{43})");
 
-    /** The key of these 32 bytes. */
+    /** Creates a key from 32 bytes. */
     public static UnlockKey of(byte[] bytes) {
         if (bytes.length != DataKey.BYTES) {
             throw new IllegalArgumentException("an unlock key has " + DataKey.BYTES + " bytes");
@@ -27,14 +27,14 @@ public record UnlockKey(SecretKey secret) {
         return new UnlockKey(new SecretKeySpec(bytes, "HKDF"));
     }
 
-    /** The key in the state; empty without autolock. */
+    /** Returns the key stored in the state; empty if autolock is off. */
     public static Optional<UnlockKey> in(ClusterEncryption encryption) {
         return encryption.getUnlockKey().isEmpty()
                 ? Optional.empty()
                 : Optional.of(of(encryption.getUnlockKey().toByteArray()));
     }
 
-    /** A new key, unguessable if the source is a secure one. */
+    /** Generates a key, which is unpredictable if {@code random} is cryptographically secure. */
     public static UnlockKey fresh(RandomGenerator random) {
         byte[] bytes = new byte[DataKey.BYTES];
         random.nextBytes(bytes);
@@ -42,9 +42,9 @@ public record UnlockKey(SecretKey secret) {
     }
 
     /**
-     * Reads a key.
+     * Parses a key.
      *
-     * @throws IllegalArgumentException if it has not the form of one; the message does not repeat it
+     * @throws IllegalArgumentException if the string is malformed; the message does not include it
      */
     public static UnlockKey parse(String text) {
         var matcher = FORM.matcher(text.strip());
@@ -55,17 +55,17 @@ public record UnlockKey(SecretKey secret) {
         return of(Base64.getDecoder().decode(matcher.group(1)));
     }
 
-    /** Its bytes, for the state. */
+    /** Returns the raw key bytes, for storing in the state. */
     public byte[] encoded() {
         return secret.getEncoded();
     }
 
-    /** The key as it is handed over. */
+    /** Returns the key in the form that is given to users. */
     public String text() {
         return PREFIX + Base64.getEncoder().withoutPadding().encodeToString(encoded());
     }
 
-    /** Without the secret: this is what gets into logs. */
+    /** Omits the secret, because this string appears in logs. */
     @Override
     public String toString() {
         return PREFIX + "…";

@@ -1,11 +1,11 @@
 package dev.mure.manager.replication.encryption;
 
-/** The data keys are locked with another key than the one that was given. */
+/** Thrown when the provided unlock key is not the one that the data keys are locked with. */
 public final class WrongUnlockKeyException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** In Docker's words, with what Docker leaves out. */
+    /** Uses Docker's message, plus a hint that Docker omits. */
     WrongUnlockKeyException() {
         super("swarm could not be unlocked: invalid key provided; a manager that did not run when the key was rotated needs the one"
                 + " before");

@@ -1,6 +1,6 @@
 /**
- * The keys with which a manager encrypts what it stores: log entries and snapshots, and the file that keeps the keys themselves.
- * Knows nothing of Raft and of doors.
+ * Encryption of a manager's stored data: the data keys, the ciphers for log entries and snapshots, and the key file.
+ * Depends on neither Raft nor the API packages.
  */
 @NullMarked
 package dev.mure.manager.replication.encryption;

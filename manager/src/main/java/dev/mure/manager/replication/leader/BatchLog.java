@@ -4,10 +4,10 @@ import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.v1.Batch;
 import java.util.concurrent.CompletableFuture;
 
-/** The replicated log as one leader sees it: {@code LeaderTerm.submit}. Order of submission is the order of the log. */
+/** The replicated log as seen by one leader: {@code LeaderTerm.submit}. Batches enter the log in submission order. */
 @FunctionalInterface
 public interface BatchLog {
 
-    /** Proposes a batch; waits while too many are on their way. Called by the leader's thread only. */
+    /** Proposes a batch; blocks while too many are in flight. Called only by the leader thread. */
     CompletableFuture<CommitOutcome> submit(Batch batch) throws InterruptedException;
 }

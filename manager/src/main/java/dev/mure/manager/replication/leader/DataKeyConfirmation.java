@@ -14,12 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notes that every manager has the newest data key, so that snapshots stop handing it on to whoever has the one before: only then is an
- * old key worth nothing for what is written anew.
+ * Records that every manager has the newest data key, so that snapshots stop including it wrapped with the previous
+ * key. Only then is an old key useless for newly written data.
  */
 public final class DataKeyConfirmation extends LeaderTask {
 
-    /** A manager that got its keys just before a new one began may be under way to being admitted for so long. */
+    /** Time for which a manager that received its keys just before a rotation may still be waiting for admission. */
     static final Duration LATECOMERS = Duration.ofMinutes(2);
 
     private static final Logger log = LoggerFactory.getLogger(DataKeyConfirmation.class);
@@ -32,12 +32,12 @@ public final class DataKeyConfirmation extends LeaderTask {
     private long position;
 
     /**
-     * A settlement; {@link #start} sets it going.
+     * Creates the task; {@link #start} starts it.
      *
-     * @param state applied here
-     * @param logIndex how far the log is applied here
-     * @param allHave whether every manager that votes is known to have the log committed so far
-     * @param period how often it looks
+     * @param state supplies the locally applied state
+     * @param logIndex supplies the locally applied log index
+     * @param committedByAll tests if every voter is known to have committed the log up to an index
+     * @param period the poll interval
      */
     public DataKeyConfirmation(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier logIndex,
             LongPredicate allHave, Duration period) {
@@ -69,7 +69,7 @@ public final class DataKeyConfirmation extends LeaderTask {
         }
     }
 
-    /** The newest key, unless it is settled; 0 then. */
+    /** Returns the id of the newest key if it is not confirmed yet, otherwise 0. */
     private static int unsettled(ClusterState state) {
         return state.cluster()
                 .map(Cluster::getEncryption)
@@ -78,7 +78,10 @@ public final class DataKeyConfirmation extends LeaderTask {
                 .orElse(0);
     }
 
-    /** Decides that a key is settled if it is the newest and has been for a while; answers whether it is. */
+    /**
+     * Returns a decision that confirms a key if it has been the newest for at least {@link #JOIN_GRACE}. The response
+     * is true if the decision confirmed the key.
+     */
     static Decision<Boolean> settle(int key) {
         return (pending, now) -> pending.cluster()
                 .filter(cluster -> due(cluster.getEncryption(), key, now))

@@ -3,21 +3,21 @@ package dev.mure.manager.replication.leader;
 import dev.mure.manager.state.store.ClusterState;
 
 /**
- * A client's or an agent's request, decided on the state that will be when it is applied. Called once, on the leader's thread:
- * it must be quick, must not block and must not touch anything but its arguments.
+ * A client's or agent's request, evaluated against the state that its transaction will be applied to. Called once, on
+ * the leader thread: it must be fast, must not block and must touch nothing but its arguments.
  *
- * @param <R> what the caller is answered after the commit
+ * @param <R> the type of the response that the caller receives after the commit
  */
 @FunctionalInterface
 public interface Decision<R> {
 
     /**
-     * Decides.
+     * Evaluates the request.
      *
-     * @param pending the state with everything decided before, committed or on its way
+     * @param pending the state including all earlier decisions, whether committed or in flight
      * @param nowMillis the state clock
-     * @throws RejectedException if the request is not possible; nothing changes, and the refusal too is answered only after what it relies on
-     *         is committed
+     * @throws RejectedException if the request cannot be granted; nothing changes, and the rejection too is returned
+     *     only after the state that it depends on is committed
      */
     DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException;
 }

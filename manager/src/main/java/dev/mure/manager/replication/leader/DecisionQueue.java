@@ -11,27 +11,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Decisions that wait for the leader's thread, and their callers, who wait for the outcome: none for longer than it is willing to, and
- * none after the term. Thread-safe.
+ * Queues decisions for the leader thread while their callers wait for the outcome. No caller waits beyond its timeout
+ * or the end of the term. Thread-safe.
  */
 final class DecisionQueue implements AutoCloseable {
 
     private static final int PLACES = 1_024;
-    /** Between two looks whose time is over. A timer for each that waits would wake a thread twice for each decision. */
+    /** Deadlines are polled, because a timer per decision would wake a thread twice for each decision. */
     private static final Duration LOOK_AT_DEADLINES = Duration.ofMillis(100);
 
     private final BlockingQueue<PendingDecision<?>> waiting = new ArrayBlockingQueue<>(PLACES);
-    /** All that somebody waits for, taken out of the queue or not. */
+    /** All decisions whose callers are waiting, whether still queued or not. */
     private final Set<PendingDecision<?>> open = ConcurrentHashMap.newKeySet();
     private final Thread deadlines;
-    /** That thread waits for a decision to come. */
+    /** True while the deadline thread is parked, or about to park, until a decision arrives. */
     private volatile boolean resting;
     private volatile boolean closed;
 
     /**
-     * An empty one; {@link #start} lets deadlines count.
+     * Creates an empty queue; {@link #start} starts enforcing deadlines.
      *
-     * @param name of its thread
+     * @param name the name of the deadline thread
      */
     DecisionQueue(String name) {
         deadlines = Thread.ofVirtual().name(name).unstarted(this::watchDeadlines);
@@ -62,17 +62,17 @@ final class DecisionQueue implements AutoCloseable {
         }
     }
 
-    /** The next decision, if one comes within that time. */
+    /** Returns the next decision, if one arrives within the timeout. */
     Optional<PendingDecision<?>> next(long millis) throws InterruptedException {
         return Optional.ofNullable(waiting.poll(millis, TimeUnit.MILLISECONDS));
     }
 
-    /** Takes out what waits, at most so many. */
+    /** Moves at most {@code max} queued decisions to {@code target}. */
     void drainTo(Collection<? super PendingDecision<?>> tickets, int most) {
         waiting.drainTo(tickets, most);
     }
 
-    /** How many wait for the leader's thread. */
+    /** Returns the number of decisions that wait for the leader thread. */
     int size() {
         return waiting.size();
     }
@@ -94,7 +94,10 @@ final class DecisionQueue implements AutoCloseable {
         }
     }
 
-    /** The term is over: what waits is refused, and of what was taken out the outcome is unknown. Any thread; does not block. */
+    /**
+     * Ends the term: queued decisions fail as not applied, and those already claimed get an unknown outcome.
+     * Thread-safe; does not block.
+     */
     @Override
     public void close() {
         closed = true;
@@ -102,7 +105,7 @@ final class DecisionQueue implements AutoCloseable {
         abandonAll();
     }
 
-    /** Lets in whoever waits for a place, too, to be told the same. */
+    /** Clearing the queue also unblocks callers that wait for space, so that they get the same error. */
     private void abandonAll() {
         open.forEach(ticket -> ticket.abandon("this manager stopped leading"));
         waiting.clear();

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What follows from a request.
+ * The result of evaluating a request.
  *
- * @param mutations the changes, applied together as the next transaction; none if nothing changes
- * @param request the client's request id with the answer to repeat; its clock and index are filled in. Kept only together with
- *        mutations
- * @param answer for the caller, after the commit. Where it names the state index, that is {@code pending.index() + 1} if there are
- *        mutations, else {@code pending.index()}
- * @param author who asked for it, for the events that it causes; empty if no user did
- * @param <R> the answer's type
+ * @param mutations the changes, applied atomically as the next transaction; empty if nothing changes
+ * @param request the client's request id with the response to return on a retry; its clock and index are filled in
+ *     later. Stored only if there are mutations
+ * @param response returned to the caller after the commit. If it includes the state index, that is
+ *     {@code pending.index() + 1} if there are mutations, otherwise {@code pending.index()}
+ * @param author the requesting user, for the resulting events; empty if no user made the request
+ * @param <R> the response type
  */
 public record DecisionResult<R>(List<Mutation> mutations, Optional<RequestRecord> request, R answer, String author) {
     public DecisionResult {
@@ -25,7 +25,7 @@ public record DecisionResult<R>(List<Mutation> mutations, Optional<RequestRecord
         this(mutations, request, answer, "");
     }
 
-    /** Nothing has to change for this answer. */
+    /** Returns a result without mutations. */
     public static <R> DecisionResult<R> unchanged(R answer) {
         return new DecisionResult<>(List.of(), Optional.empty(), answer);
     }

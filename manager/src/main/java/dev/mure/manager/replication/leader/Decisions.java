@@ -2,18 +2,22 @@ package dev.mure.manager.replication.leader;
 
 import java.time.Duration;
 
-/** Has requests decided and committed while this manager leads. Any thread may call it. */
+/** Evaluates and commits requests while this manager is the leader. Thread-safe. */
 public interface Decisions {
 
-    /** Whether this manager leads and takes decisions now. A hint: the answer may be old when it arrives. */
+    /**
+     * True if this manager is the leader and currently accepts decisions. Only a hint: the result may already be stale.
+     */
     boolean leading();
 
     /**
-     * Decides on the pending state and waits for the commit.
+     * Evaluates the decision against the pending state and waits for the commit.
      *
-     * @throws RejectedException the decision's own; nothing changed
-     * @throws NotLeadingException this manager does not lead, or is too busy to begin: certainly not applied, ask again or elsewhere
-     * @throws OutcomeUnknownException the term ended or the time ran out before the commit was known: perhaps applied
+     * @throws RejectedException if the decision rejects the request; nothing has changed
+     * @throws NotLeadingException if this manager is not the leader, or is too busy to start: definitely not applied,
+     *     so retry here or on another manager
+     * @throws OutcomeUnknownException if the term ended or the timeout expired before the commit was known: possibly
+     *     applied
      */
     <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Lets something new into the log only when every manager knows it, for an older one would have to stop. The first transaction that uses
- * it raises the cluster's feature level, and from then on older managers are shut out. A decision that is too new is
- * retried below that level, so that it can do without an optional feature.
+ * Admits a new feature to the log only if every manager supports it, because an older manager would have to stop. The
+ * first transaction that uses the feature raises the cluster's feature level, which locks out older managers from then
+ * on. A decision that is too new is retried below that level, so that it can do without an optional feature.
  */
 public final class FeatureLevelGate implements Decisions {
 
@@ -25,12 +25,12 @@ public final class FeatureLevelGate implements Decisions {
         this.managers = managers;
     }
 
-    /** What became of a decision. */
+    /** The outcome of one attempt to commit a decision. */
     private sealed interface Try<R> {
 
         record Committed<R>(R answer) implements Try<R> {}
 
-        /** Nothing changed: the cluster's level is too low for it. */
+        /** Nothing changed, because the cluster's feature level is too low for the decision. */
         record TooNew<R>(NewFields fields) implements Try<R> {}
     }
 
@@ -73,9 +73,10 @@ public final class FeatureLevelGate implements Decisions {
     }
 
     /**
-     * The decision, as far as it needs no higher level than the cluster has.
+     * Wraps a decision so that it takes effect only if it needs no higher feature level than the cluster has or may be
+     * raised to.
      *
-     * @param known by all managers: so far the cluster's level may rise
+     * @param supportedLevel the level that all managers are known to support; the cluster's level may rise up to it
      */
     private static <R> Decision<Try<R>> upTo(int known, int ceiling, Decision<R> decision) {
         return (pending, now) -> {

@@ -28,27 +28,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's one thread in one term. It takes up waiting decisions, decides them one after the other on the pending state, lets
- * the planners draw the consequences of what changed, and submits both as one log entry. It does not wait for its commit: pending is
+ * The single leader thread of one term. It dequeues decisions, evaluates them in order against the pending state, runs
+ * the planners on the changes, and submits both as one log entry. It does not wait for the commit: the pending state is
  * the applied state plus everything in flight.
  *
- * <p>When anything goes otherwise than pending foresees (an outcome is unknown, a transaction is rejected, a planner fails) pending
- * can't be trusted any more: the loop ends, gives up the term, and whoever leads next looks at everything again.
+ * <p>If anything deviates from the pending state (an outcome is unknown, a transaction is rejected, a planner fails),
+ * that state can no longer be trusted: the loop exits and steps down, and the next leader re-evaluates everything.
  */
 public final class LeaderLoop implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderLoop.class);
 
     private static final int MAX_DECISIONS_PER_ENTRY = 256;
-    /** An entry costs the cluster much the same whatever is in it, so what comes while these are on their way goes with the next. */
+    /**
+     * An entry costs the cluster about the same whatever its size, so decisions that arrive while this many are in
+     * flight are batched into the next entry.
+     */
     private static final int MAX_ENTRIES_ON_THEIR_WAY = 2;
     private static final int MAX_ENTRY_BYTES = 1 << 20;
-    /** A change of a large config has it, and new revisions of all services that use it. */
+    /**
+     * Large enough for an update of a large config, which includes the content and new revisions of all services that
+     * use it.
+     */
     private static final int MAX_REQUEST_BYTES = 2 << 20;
     private static final int MAX_TASKS_PER_ROUND = 500;
     private static final int MAX_MUTATIONS_PER_TRANSACTION = 1_000;
     private static final long LONGEST_WAIT_MILLIS = 1_000;
-    /** Between two looks whether the term's first entry is committed, which takes some ten times as long. */
+    /** Poll interval until the term's first entry is committed, which takes about ten times as long. */
     private static final long BEGINNING_MILLIS = 2;
 
     private final long term;
@@ -67,12 +73,12 @@ public final class LeaderLoop implements AutoCloseable {
     private CompletableFuture<?> lastCommit = CompletableFuture.completedFuture(null);
 
     /**
-     * A loop for a term that was just opened; {@link #start} sets it going.
+     * Creates the loop for a newly opened term; {@link #start} starts it.
      *
-     * @param start the state with everything applied that was committed before the term
+     * @param initialState the state with everything applied that was committed before the term
      * @param stateClock the state clock in milliseconds
      * @param wallClock wall time, for display only
-     * @param giveUpTerm asks Raft for another leader; called at most once, must not block
+     * @param stepDown requests a new leader election from Raft; called at most once, must not block
      */
     public LeaderLoop(long term, BatchLog batchLog, ClusterState start, LongSupplier stateClock,
             Supplier<Timestamp> wallClock, PlanningRound planning, Runnable giveUpTerm) {
@@ -83,7 +89,7 @@ public final class LeaderLoop implements AutoCloseable {
         this.wallClock = wallClock;
         this.planning = planning;
         this.giveUpTerm = giveUpTerm;
-        // A virtual thread would wait its turn behind the handlers of all requests, which in turn wait for it.
+        // A virtual thread would be scheduled behind all the request handlers, which in turn wait for this thread.
         this.thread = Thread.ofPlatform().name("leader-" + term).daemon().unstarted(this::run);
         this.queue = new DecisionQueue("leader-" + term + "-deadlines");
     }
@@ -93,7 +99,10 @@ public final class LeaderLoop implements AutoCloseable {
         thread.start();
     }
 
-    /** Ends the loop; decisions that wait are refused, those on their way get an unknown outcome. Any thread; does not block. */
+    /**
+     * Stops the loop: queued decisions fail as not applied, and those in flight get an unknown outcome. Thread-safe;
+     * does not block.
+     */
     @Override
     public void close() {
         closed = true;
@@ -101,7 +110,7 @@ public final class LeaderLoop implements AutoCloseable {
         queue.close();
     }
 
-    /** Requests that were not taken up yet. */
+    /** Returns the number of queued decisions. */
     int waiting() {
         return queue.size();
     }
@@ -130,7 +139,9 @@ public final class LeaderLoop implements AutoCloseable {
         }
     }
 
-    /** Says that there is a leader again, before it judges anything by the time that has passed. */
+    /**
+     * Builds the entry that records that there is a leader again. It must precede any decision based on elapsed time.
+     */
     private PendingEntry begin() {
         PendingEntry first = new PendingEntry(term);
         if (pending.cluster().isPresent()) {
@@ -141,8 +152,8 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     /**
-     * Clients have waited for a leader. Planners that look at everything, with code that is cold, would take the processor from the
-     * first commits.
+     * Serves only clients until the first commit, because they have been waiting for a leader. Re-evaluating every
+     * object with cold planner code would take CPU time from the first commits.
      */
     private void serveClientsUntil(CompletableFuture<?> begun) throws InterruptedException {
         while (!closed && !begun.isDone()) {
@@ -159,7 +170,7 @@ public final class LeaderLoop implements AutoCloseable {
         submit(plan(entry));
     }
 
-    /** Returns when there is something to decide or to plan, with what there is to decide. */
+    /** Blocks until there is something to decide or to plan, and returns the dequeued decisions. */
     private List<PendingDecision<?>> awaitWork(long longestWaitMillis) throws InterruptedException {
         List<PendingDecision<?>> tickets = new ArrayList<>();
         if (!agenda.hasUnseen()) {
@@ -170,7 +181,10 @@ public final class LeaderLoop implements AutoCloseable {
         return tickets;
     }
 
-    /** What comes meanwhile is decided with the rest. Every outcome comes within the commit timeout, so this does not wait for longer. */
+    /**
+     * Waits until another entry may be in flight; decisions that arrive meanwhile join the batch. The wait is bounded,
+     * because every outcome arrives within the commit timeout.
+     */
     private void awaitRoom() throws InterruptedException {
         room.acquire();
         room.release();
@@ -209,8 +223,8 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     /**
-     * A decision changes nothing but by what it returns, so one that fails is its caller's trouble alone. Giving up the term for it
-     * would let a client that tries again take down one leader after the other.
+     * A decision has no side effects, so one that throws affects only its caller. Stepping down instead would let a
+     * retrying client take down one leader after another.
      */
     private <R> DecisionResult<R> decided(PendingDecision<R> ticket, long now) throws RejectedException {
         try {
@@ -222,7 +236,7 @@ public final class LeaderLoop implements AutoCloseable {
         }
     }
 
-    /** An answer that changes nothing relied on what was decided before it, so it waits for those commits. */
+    /** A response without mutations still depends on earlier decisions, so it waits for their commits. */
     private void afterEverythingBefore(PendingEntry entry, Runnable answer) {
         if (entry.isEmpty()) {
             var _ = lastCommit.thenRun(answer);
@@ -231,7 +245,7 @@ public final class LeaderLoop implements AutoCloseable {
         }
     }
 
-    /** Adds the consequences of what changed; they are committed together with it. */
+    /** Runs the planners on the changes and appends their mutations, which are committed together with the changes. */
     private PendingEntry plan(PendingEntry entry) throws InterruptedException {
         long now = now();
         Changes changes = agenda.take(now, pending, MAX_TASKS_PER_ROUND);
@@ -265,7 +279,10 @@ public final class LeaderLoop implements AutoCloseable {
         agenda.add(Changes.between(before, applied.delta(), applied.state()));
     }
 
-    /** Puts nothing on the agenda: the planners have seen what their own plan changes, or are about to look at everything. */
+    /**
+     * Adds nothing to the work queue: the planners have already seen the changes of their own plan, or are about to
+     * re-evaluate everything.
+     */
     private void appendQuietly(Transaction transaction, PendingEntry entry) {
         var _ = apply(transaction, "", entry);
     }

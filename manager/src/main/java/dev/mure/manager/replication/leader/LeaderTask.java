@@ -5,14 +5,17 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a leader looks after again and again while its term is open, on a thread of its own. */
+/** A periodic job that the leader runs on a dedicated thread while its term is open. */
 public abstract class LeaderTask implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTask.class);
 
-    /** Where a duty that looks often waits while the state has nothing for it: each wake-up shows on a machine at rest. */
+    /**
+     * Blocks a frequently polling task while the state has no work for it, because every wake-up is measurable on an
+     * idle host.
+     */
     public interface Rest {
-        /** Until there is a later state, or a long time has passed. */
+        /** Blocks until there is a state newer than {@code seen}, or a long timeout expires. */
         void awaitAfter(ClusterState seen) throws InterruptedException;
     }
 
@@ -20,20 +23,20 @@ public abstract class LeaderTask implements AutoCloseable {
     private final Thread thread;
 
     /**
-     * A duty; {@link #start} sets it going.
+     * Creates the task; {@link #start} starts it.
      *
-     * @param name of the thread
-     * @param period how often it looks
+     * @param name the thread name
+     * @param period the poll interval
      */
     protected LeaderTask(String name, Duration period) {
         this.period = period;
         this.thread = Thread.ofVirtual().name(name).unstarted(this::run);
     }
 
-    /** Sees to what is due. What fails is tried again at the next look. */
+    /** Does the work that is due. Failed work is retried at the next poll. */
     protected abstract void look() throws InterruptedException;
 
-    /** How often it looks, and how long one look may wait for a commit. */
+    /** Returns the poll interval, which is also the time that one poll may wait for a commit. */
     protected final Duration period() {
         return period;
     }
@@ -42,7 +45,7 @@ public abstract class LeaderTask implements AutoCloseable {
         thread.start();
     }
 
-    /** The term is over. */
+    /** Stops the task at the end of the term. */
     @Override
     public final void close() {
         thread.interrupt();
@@ -59,7 +62,7 @@ public abstract class LeaderTask implements AutoCloseable {
         }
     }
 
-    /** One look that fails by a mistake must not end the duty for the rest of the term. */
+    /** A poll that fails because of a bug must not stop the task for the rest of the term. */
     private void lookOnce() throws InterruptedException {
         try {
             look();

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A manager that is gone can't say that it lost its agents, so the leader says it: sessions held by a manager that Raft has not heard
- * from are reported lost. Their nodes then have the usual grace to come back through another manager.
+ * Marks agent sessions as lost if Raft has not heard from the manager that holds them, because a dead manager cannot
+ * report that itself. The affected nodes then have the usual grace period to reconnect through another manager.
  */
 public final class LostManagerDetector extends LeaderTask {
 
@@ -25,10 +25,10 @@ public final class LostManagerDetector extends LeaderTask {
     private final Supplier<? extends Collection<String>> reachablePeers;
 
     /**
-     * A watch; {@link #start} sets it going.
+     * Creates the task; {@link #start} starts it.
      *
-     * @param reachablePeers Raft ids of the managers heard from lately, this one included
-     * @param period how often it looks
+     * @param reachablePeers supplies the Raft ids of the managers that responded recently, including this one
+     * @param period the poll interval
      */
     public LostManagerDetector(long term, Decisions decisions, Supplier<? extends Collection<String>> reachablePeers,
             Duration period) {
@@ -49,7 +49,10 @@ public final class LostManagerDetector extends LeaderTask {
         }
     }
 
-    /** Decides that the held sessions of all other managers are lost; answers how many. */
+    /**
+     * Returns a decision that marks the active sessions of all unreachable managers as lost. The response is the number
+     * of sessions.
+     */
     static Decision<Integer> loseSessionsOfAllBut(Set<String> reachablePeers) {
         return (pending, now) -> {
             List<Mutation> lost = pending.nodes().stream()

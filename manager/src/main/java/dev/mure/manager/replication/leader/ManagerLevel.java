@@ -7,30 +7,33 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * What a manager said when it was asked for its feature level.
+ * A manager's response to a feature level query.
  *
- * @param manager its name
- * @param level empty if it did not answer
+ * @param manager the manager's name
+ * @param level empty if the manager did not respond
  */
 public record ManagerLevel(String manager, OptionalInt level) {
 
-    /** Asks all managers but this one. */
+    /** Queries the feature levels of all other managers. */
     @FunctionalInterface
     public interface Survey {
         List<ManagerLevel> ask();
     }
 
-    /** A manager that answered. */
+    /** Returns the result for a manager that responded. */
     public static ManagerLevel of(String manager, int said) {
         return new ManagerLevel(manager, OptionalInt.of(FeatureLevel.of(said)));
     }
 
-    /** One that did not. */
+    /** Returns the result for a manager that did not respond. */
     public static ManagerLevel silent(String manager) {
         return new ManagerLevel(manager, OptionalInt.empty());
     }
 
-    /** Why the cluster can't go to a level: who does not know it, and who is not there to say; empty if it can. */
+    /**
+     * Returns the reason why the cluster cannot be raised to a level, naming the managers that are too old or did not
+     * respond; empty if it can.
+     */
     static Optional<String> obstacle(int level, List<ManagerLevel> managers) {
         List<String> older = new ArrayList<>();
         List<String> silent = new ArrayList<>();

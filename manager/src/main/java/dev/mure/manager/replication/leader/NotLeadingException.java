@@ -1,6 +1,9 @@
 package dev.mure.manager.replication.leader;
 
-/** This manager took no decision: it does not lead, or its queue is full. Nothing changed. */
+/**
+ * Thrown when a decision was not evaluated, because this manager is not the leader or its queue is full. Nothing has
+ * changed.
+ */
 public final class NotLeadingException extends Exception {
 
     private static final long serialVersionUID = 1L;

@@ -7,10 +7,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A decision on its way: waiting, taken up, answered. The caller waits on it; the leader's thread takes it up and the commit answers
- * it. Whoever holds it must see to it that the caller does not wait for ever: by {@link #expire} and {@link #abandon}.
+ * A submitted decision whose caller is waiting. It is first queued, then claimed by the leader thread, and completed by
+ * the commit. Its owner must call {@link #expire} and {@link #abandon}, so that the caller never waits forever.
  *
- * @param <R> the answer's type
+ * @param <R> the response type
  */
 final class PendingDecision<R> {
 
@@ -27,9 +27,9 @@ final class PendingDecision<R> {
     private final CompletableFuture<R> answer = new CompletableFuture<>();
 
     /**
-     * A ticket for a decision.
+     * Creates a queued decision.
      *
-     * @param timeout how long the caller waits
+     * @param timeout the maximum time that the caller waits
      * @param nowNanos monotonic time
      */
     PendingDecision(Decision<R> decision, Duration timeout, long nowNanos) {
@@ -38,7 +38,10 @@ final class PendingDecision<R> {
         this.deadlineNanos = nowNanos + timeout.toNanos();
     }
 
-    /** Whether the caller still waits; from then on the outcome is unknown until it is answered. */
+    /**
+     * Claims the decision for evaluation; returns false if the caller no longer waits. From then on the outcome is
+     * unknown until the decision is completed.
+     */
     boolean takeUp() {
         return stage.compareAndSet(Stage.WAITING, Stage.TAKEN_UP);
     }
@@ -55,12 +58,12 @@ final class PendingDecision<R> {
         answer.completeExceptionally(refusal);
     }
 
-    /** The term ended before the ticket was answered. */
+    /** Fails the decision because the term ended before it was completed. */
     void abandon(String reason) {
         end(reason, reason);
     }
 
-    /** Ends the wait if its time is over. */
+    /** Fails the decision if its deadline has passed. */
     void expire(long nowNanos) {
         if (nowNanos - deadlineNanos >= 0) {
             end("the leader is too busy: not begun within " + timeout.toMillis() + " ms",

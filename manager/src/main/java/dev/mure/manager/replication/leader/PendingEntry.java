@@ -7,7 +7,7 @@ import dev.mure.v1.Transaction;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The next log entry while it fills: transactions, and who is to be answered once they are committed. */
+/** The log entry being built: its transactions, and the callbacks to run once they are committed. */
 final class PendingEntry {
 
     private final Batch.Builder batch;
@@ -21,14 +21,14 @@ final class PendingEntry {
     /**
      * Appends a transaction.
      *
-     * @param featureLevel of the cluster after it
+     * @param featureLevel the cluster's feature level after the transaction
      */
     void add(Transaction transaction, int featureLevel) {
         batch.addTransactions(transaction).setFeatureLevel(featureLevel);
         bytes += transaction.getSerializedSize();
     }
 
-    /** Runs it after the commit. */
+    /** Registers a callback to run after the commit. */
     void afterCommit(Runnable answer) {
         answers.add(answer);
     }
@@ -46,10 +46,10 @@ final class PendingEntry {
     }
 
     /**
-     * Answers everybody.
+     * Runs all callbacks.
      *
-     * @throws IllegalStateException if the log did something else than was foreseen: a transaction that was decided on the pending
-     *         state was rejected, so the pending state is wrong
+     * @throws IllegalStateException if the log rejected a transaction that was decided on the pending state, which
+     *     means that the pending state is wrong
      */
     void committed(CommitOutcome.Applied outcome) {
         for (TransactionResult result : outcome.results()) {

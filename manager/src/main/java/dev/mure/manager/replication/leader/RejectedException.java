@@ -1,41 +1,41 @@
 package dev.mure.manager.replication.leader;
 
-/** A request that can't be granted: the caller's to mend. Nothing changed. */
+/** Thrown when a request cannot be granted and the caller has to correct it. Nothing has changed. */
 public final class RejectedException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** Whose fault it is and what helps. */
+    /** The cause of a rejection, which determines the remedy. */
     public enum Kind {
-        /** The request is wrong in itself. */
+        /** The request is invalid regardless of the state. */
         INVALID,
-        /** It names something that does not exist. */
+        /** The request refers to an object that does not exist. */
         NOT_FOUND,
-        /** The name is taken. */
+        /** The name is already in use. */
         ALREADY_EXISTS,
-        /** Right, but not in the present state. */
+        /** The request is valid, but not in the current state. */
         FAILED_PRECONDITION,
-        /** What it relied on has changed: read again. */
+        /** The state that the request was based on has changed; the caller must read it again. */
         CONFLICT,
-        /** It was perhaps applied before, too long ago to know. */
+        /** The request may have been applied before, but too long ago to determine. */
         OUTCOME_UNKNOWN,
-        /** It can't be decided because of a mistake in Mure. */
+        /** The request cannot be evaluated because of a bug in Mure. */
         MISTAKE
     }
 
     private final Kind kind;
 
     /**
-     * A refusal.
+     * Creates a rejection.
      *
-     * @param message one line for a person: what, where, what to do
+     * @param message one human-readable line: the problem, its location and the remedy
      */
     public RejectedException(Kind kind, String message) {
         super(message);
         this.kind = kind;
     }
 
-    /** The same where a request has several parts: it begins with the one that is meant. */
+    /** Returns this rejection with its message prefixed by the affected part of a multi-part request. */
     public RejectedException about(String part) {
         return new RejectedException(kind, part + ": " + getMessage());
     }

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the replacement of the cluster's root as soon as {@link RootRotationRule} says so. The leader alone knows which managers answer, so this
- * is no planner.
+ * Completes a root CA rotation as soon as {@link RootRotationRule} allows it. This is not a planner, because only the
+ * leader process knows which managers are reachable.
  */
 public final class RootRetirement extends LeaderTask {
 
@@ -27,11 +27,11 @@ public final class RootRetirement extends LeaderTask {
     private final Supplier<? extends Collection<String>> reachablePeers;
 
     /**
-     * A watch; {@link #start} sets it going.
+     * Creates the task; {@link #start} starts it.
      *
-     * @param state applied here
-     * @param reachablePeers Raft ids of the managers heard from lately, this one included
-     * @param period how often it looks
+     * @param state supplies the locally applied state
+     * @param reachablePeers supplies the Raft ids of the managers that responded recently, including this one
+     * @param period the poll interval
      */
     public RootRetirement(long term, Decisions decisions, Supplier<ClusterState> state,
             Supplier<? extends Collection<String>> reachablePeers, Duration period) {

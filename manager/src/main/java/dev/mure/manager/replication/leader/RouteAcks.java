@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which routes the nodes have taken, as managers report it. In the memory of whoever leads only: the managers tell a new leader again. Any
- * thread.
+ * Tracks the routes that each node has acknowledged, as reported by the managers. Held only in the leader's memory:
+ * managers report them again to a new leader. Thread-safe.
  */
 public final class RouteAcks {
 
@@ -29,7 +29,7 @@ public final class RouteAcks {
         }
     }
 
-    /** State index of the routes that the node has taken in its newest session; 0 if nothing is known. */
+    /** Returns the state index of the routes that the node has acknowledged in its current session; 0 if unknown. */
     public long by(Node node) {
         Taken taken = byNode.get(node.getId());
         return taken != null && taken.sessionId.equals(node.getSession().getId()) ? taken.index : 0;

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets tasks be stopped when no node passes connections on to them any more, and their shutdown delay is over. Only the leader is
- * told what nodes confirm, so this is no planner.
+ * Releases held stops once no node proxies connections to the tasks any more and their shutdown delay has elapsed. This
+ * is not a planner, because only the leader process receives the nodes' acknowledgements.
  */
 public final class StopReleaser extends LeaderTask {
 
@@ -30,11 +30,11 @@ public final class StopReleaser extends LeaderTask {
     private final RouteConvergence settlement = new RouteConvergence();
 
     /**
-     * A release; {@link #start} sets it going.
+     * Creates the task; {@link #start} starts it.
      *
-     * @param state applied here
-     * @param stateClock in milliseconds
-     * @param period how often it looks
+     * @param state supplies the locally applied state
+     * @param stateClock the state clock in milliseconds
+     * @param period the poll interval
      */
     public StopReleaser(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
             RouteAcks taken, Duration period, Rest rest) {

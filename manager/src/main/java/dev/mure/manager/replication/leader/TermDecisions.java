@@ -7,21 +7,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether this manager leads, over all terms of the process: the loop of the open term takes the decisions. Thread-safe. */
+/**
+ * Delegates decisions to the leader loop of the open term, if there is one. Lives across all terms of the process.
+ * Thread-safe.
+ */
 public final class TermDecisions implements Decisions {
 
     private static final Logger log = LoggerFactory.getLogger(TermDecisions.class);
 
     private @Nullable LeaderLoop loop;
 
-    /** A term was opened: its loop is made and set going in place of an earlier one. */
+    /** Creates and starts the loop for a newly opened term, replacing any earlier loop. */
     public synchronized void begin(Supplier<LeaderLoop> next) {
         end();
         loop = next.get();
         loop.start();
     }
 
-    /** The term is over. */
+    /** Closes the current loop at the end of its term. */
     public synchronized void end() {
         if (loop != null) {
             loop.close();
@@ -30,8 +33,8 @@ public final class TermDecisions implements Decisions {
     }
 
     /**
-     * Takes no more decisions, and waits until what was decided is committed: before leadership is handed over, so that nobody is
-     * left without knowing what became of a request. Whoever comes meanwhile is told that this manager does not lead.
+     * Stops accepting decisions and waits until the earlier ones are committed. Called before a leadership transfer, so
+     * that no caller gets an unknown outcome. Requests that arrive meanwhile fail with {@link NotLeadingException}.
      */
     public void drain(Duration timeout) throws InterruptedException {
         LeaderLoop last = take();
@@ -39,7 +42,7 @@ public final class TermDecisions implements Decisions {
             return;
         }
         try {
-            // An answer without a change is given only when everything decided before it is committed.
+            // A decision without mutations completes only after all earlier decisions are committed.
             boolean _ = last.commit((pending, now) -> DecisionResult.unchanged(true), timeout);
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.info("Not everything was committed before this manager stopped leading: {}", e.getMessage());
@@ -54,7 +57,7 @@ public final class TermDecisions implements Decisions {
         return last;
     }
 
-    /** Requests that wait for the leader's thread; none where this manager does not lead. */
+    /** Returns the number of decisions queued for the leader thread; 0 if this manager is not the leader. */
     public int waiting() {
         return current().map(LeaderLoop::waiting).orElse(0);
     }

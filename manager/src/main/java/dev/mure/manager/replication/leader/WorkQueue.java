@@ -15,8 +15,8 @@ import java.util.TreeSet;
 import java.util.function.ToIntFunction;
 
 /**
- * What the planners still have to look at, and what they want to look at later. Used by the leader's thread only. Bounded by the
- * number of objects: each stands in it once.
+ * Holds the objects that the planners have yet to reconcile, and the timers that they have set. Used only by the leader
+ * thread. Bounded by the number of objects, because each is queued at most once.
  */
 final class WorkQueue {
 
@@ -42,7 +42,7 @@ final class WorkQueue {
         objects.addAll(changes.objects());
     }
 
-    /** Replaces an object's appointment when the new one is earlier; what came too early asks again. */
+    /** Sets timers, keeping the earliest for each object; a planner that is woken too early sets its timer again. */
     void add(Wakeups wakeups) {
         wakeups.at().forEach((subject, atMillis) -> {
             Long known = bySubject.get(subject);
@@ -57,7 +57,7 @@ final class WorkQueue {
         });
     }
 
-    /** When the next appointment is, in state time; empty if there is none. */
+    /** Returns the state time of the earliest timer; empty if there is none. */
     OptionalLong nextAppointmentMillis() {
         return appointments.isEmpty() ? OptionalLong.empty() : OptionalLong.of(appointments.first().atMillis());
     }
@@ -67,10 +67,11 @@ final class WorkQueue {
     }
 
     /**
-     * Takes what is to be looked at now: of each kind as many objects as have so many tasks together, and one at least. So a round never
-     * takes long, and a client that asks for something meanwhile need not wait until all is seen.
+     * Dequeues the objects to reconcile now: of each kind at least one, and otherwise as many as have at most
+     * {@code maxTasks} tasks in total. This keeps rounds short, so that client requests need not wait for the whole
+     * backlog.
      *
-     * @param nowMillis appointments up to this state time are due
+     * @param nowMillis timers up to this state time are due
      */
     Changes take(long nowMillis, ClusterState state, int mostTasks) {
         List<TimerKey> due = new ArrayList<>();

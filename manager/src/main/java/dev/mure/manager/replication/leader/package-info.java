@@ -1,9 +1,10 @@
 /**
- * What a manager does while it leads: takes decisions one after the other on the pending state, lets the planners draw the
- * consequences, and commits both together. One loop per term, closed for ever with it.
+ * The leader's work: evaluates decisions in order against the pending state, runs the planners on the changes, and
+ * commits both together. There is one loop per term, and it is closed permanently when the term ends.
  *
- * <p>Neighbours: {@code raft} opens and closes terms and commits; {@code orchestrator}, {@code rollout} and {@code scheduler} plan;
- * {@code api} and {@code dispatcher} bring decisions through {@link dev.mure.manager.replication.leader.Decisions}.
+ * <p>Related packages: {@code raft} opens and closes terms and commits entries; {@code orchestrator}, {@code rollout}
+ * and {@code scheduler} contain the planners; {@code api} and {@code dispatcher} submit decisions through
+ * {@link dev.mure.manager.replication.leader.Decisions}.
  */
 @NullMarked
 package dev.mure.manager.replication.leader;

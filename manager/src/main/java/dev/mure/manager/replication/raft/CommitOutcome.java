@@ -3,14 +3,14 @@ package dev.mure.manager.replication.raft;
 import dev.mure.manager.state.store.TransactionResult;
 import java.util.List;
 
-/** What became of a proposed batch. */
+/** The outcome of a proposed batch. */
 public sealed interface CommitOutcome {
 
     /**
-     * Committed and applied on this member.
+     * Committed, and applied on this member.
      *
-     * @param results one for each transaction, in order; a rejected transaction is a result too
-     * @param stateIndex the state index after it
+     * @param results one per transaction, in order, including rejected transactions
+     * @param stateIndex the state index after the batch
      */
     record Applied(List<TransactionResult> results, long stateIndex) implements CommitOutcome {
         public Applied {
@@ -18,9 +18,9 @@ public sealed interface CommitOutcome {
         }
     }
 
-    /** Certainly not applied, now or later: it was never handed to the log. */
+    /** The batch was never passed to the log, so it is definitely not applied, now or later. */
     record Refused(String reason) implements CommitOutcome {}
 
-    /** It may have been committed, or may still be. The term is over. */
+    /** The batch may have been committed, or may still be. The term is closed. */
     record Unknown(Throwable cause) implements CommitOutcome {}
 }

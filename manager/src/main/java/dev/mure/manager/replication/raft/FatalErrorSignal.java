@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The end of a member: told once, by whoever sees it first. Thread-safe; never blocks. */
+/** Signals a member's fatal error once; the first report wins. Thread-safe; never blocks. */
 final class FatalErrorSignal {
 
     private static final Logger log = LoggerFactory.getLogger(FatalErrorSignal.class);
@@ -16,18 +16,18 @@ final class FatalErrorSignal {
     private final AtomicBoolean sealed = new AtomicBoolean();
     private volatile @Nullable FatalReason reason;
 
-    /** Says that the member is dead, unless it was told before or the member is being closed. */
+    /** Reports a fatal error. No-op if one was already reported or the member is being closed. */
     void die(FatalReason.Kind kind, String message) {
         if (sealed.compareAndSet(false, true)) {
             log.error("This manager can't go on: {}", message);
             FatalReason told = new FatalReason(kind, message);
             reason = told;
-            // Whoever sees it may hold Ratis' locks; what depends on it must not run there.
+            // The caller may hold Ratis' locks, so dependent callbacks must run on another thread.
             Thread.ofVirtual().name("raft-died").start(() -> died.complete(told));
         }
     }
 
-    /** The member is closed on purpose: whatever is seen from now on is no death. */
+    /** Ignores all further errors, because the member is being closed deliberately. */
     void retire() {
         sealed.set(true);
     }

@@ -1,14 +1,14 @@
 package dev.mure.manager.replication.raft;
 
 /**
- * Why this member can't go on. Nothing but a new process helps, so whoever is told ends this one.
+ * The reason why this member cannot continue. Only a new process can recover, so the receiver must exit this process.
  *
- * @param kind what happened
- * @param message one line for a person
+ * @param kind the category of the error
+ * @param message one human-readable line
  */
 public record FatalReason(Kind kind, String message) {
 
-    /** What happened, with the exit code of the process. */
+    /** The category of a fatal error, with the process exit code. */
     public enum Kind {
         CLOSED(70, "A part of it failed by itself. Starting it again may help."),
         LOG_FAILED(71, "Its log could not be written: the disk is full or broken."),
@@ -26,7 +26,7 @@ public record FatalReason(Kind kind, String message) {
             this.meaning = meaning;
         }
 
-        /** As help and the manual say it. */
+        /** Returns the description shown in the help and the manual. */
         public String meaning() {
             return meaning;
         }

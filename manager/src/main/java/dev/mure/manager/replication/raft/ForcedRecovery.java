@@ -23,28 +23,30 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * Makes a cluster of one out of a member whose cluster has lost its majority for good, with the state that it has. What others
- * acknowledged and this member never got is lost, so the member with the newest entry is the one to take; the operator has to compare.
- * The other members must not come back: together they would still be a majority of the old cluster.
+ * Turns a member of a cluster that has permanently lost its quorum into a single-member cluster, with the state that
+ * the member has. Entries that others acknowledged but this member never received are lost, so the operator must
+ * compare the members and pick the one with the newest entry. The other members must not return: together they would
+ * still be a quorum of the old cluster.
  *
- * <p>Works on the directory of a manager that does not run.
+ * <p>Operates on the data directory of a stopped manager.
  */
 public final class ForcedRecovery {
 
     private static final String MARK = "raft-recovered";
-    /** In the mark if the member has another address than the agents know. */
+    /** Content of the marker file if the member's address differs from the one that the agents use. */
     private static final String MOVED = "moved";
     private static final Duration LOOK_FOR_LEADER = Duration.ofSeconds(3);
     private static final Duration TAKE_OVER = Duration.ofSeconds(30);
     private static final Duration POLL = Duration.ofMillis(20);
 
     /**
-     * What a member has.
+     * The Raft position of a surviving member.
      *
-     * @param lastTerm term of its newest entry; of two members the one with the higher term, then the higher index has more
-     * @param lastIndex log index of its newest entry
-     * @param stateIndex state index of what it had applied when it was last told how far the log is committed
-     * @param voters who votes
+     * @param lastTerm the term of its last entry; the member with the higher term, then the higher index, is more up to
+     *     date
+     * @param lastIndex the log index of its last entry
+     * @param stateIndex the state index that it had applied when it last received the commit index
+     * @param voters the voting members
      */
     public record Survivor(RaftIdentity identity, long lastTerm, long lastIndex, long stateIndex, List<Voter> voters) {
         public Survivor {
@@ -55,9 +57,9 @@ public final class ForcedRecovery {
     private ForcedRecovery() {}
 
     /**
-     * Looks what a member has. It takes part in its cluster for a moment.
+     * Returns the member's Raft position. The member briefly takes part in its cluster.
      *
-     * @throws RaftStartException if it can't start, or if a leader is there, so that nothing is to be recovered
+     * @throws RaftStartException if the member cannot start, or if the cluster has a leader and so needs no recovery
      */
     public static Survivor look(RaftSettings settings, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {
@@ -69,7 +71,12 @@ public final class ForcedRecovery {
         return look(settings, environment, false);
     }
 
-    /** @param moves the member is to have another address, for which one that is alone leads in vain */
+    /**
+     * Starts the member briefly to read its Raft position.
+     *
+     * @param changesAddress true if the member is to get a new address; a sole voter is then expected to elect itself,
+     *     which is no reason to abort
+     */
     private static Survivor look(RaftSettings settings, RaftEnvironment environment, boolean moves)
             throws RaftStartException, InterruptedException {
         try (RaftMember member = RaftBootstrap.restart(settings, environment)) {
@@ -99,12 +106,12 @@ public final class ForcedRecovery {
     }
 
     /**
-     * Makes the member the only one. Returns when it has led once.
+     * Makes the member the only voter. Returns after it has become the leader once.
      *
-     * @param settings with the address at which the others know it
-     * @param next with the one that it is to have
-     * @return what the cluster was made of
-     * @throws RaftStartException as {@link #look}, or if the directory can't be written
+     * @param settings the settings with the address at which the other members know it
+     * @param newSettings the settings with its future address
+     * @return the member's position before the recovery
+     * @throws RaftStartException in the same cases as {@link #inspect}, or if the directory cannot be written
      */
     public static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {
@@ -119,7 +126,7 @@ public final class ForcedRecovery {
             DurableFiles.write(settings.dataDir().resolve(MARK),
                     (moved ? MOVED : "").getBytes(StandardCharsets.UTF_8));
             Path configuration = survivor.identity().groupDir(settings).resolve("current").resolve("raft-meta.conf");
-            // The newest configuration wins, so this one has to lie behind everything that is in the log.
+            // The newest configuration wins, so this one must come after every entry in the log.
             TermIndex behindAll = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
             DurableFiles.write(configuration,
                     alone(behindAll, survivor.identity().peerId(), next.advertisedAddress()).toByteArray());
@@ -143,7 +150,7 @@ public final class ForcedRecovery {
         }
     }
 
-    /** The configuration of a cluster that one member is alone in. */
+    /** Returns the configuration entry of a single-member cluster. */
     static LogEntryProto alone(TermIndex position, String peerId, String address) {
         return LogEntryProto.newBuilder()
                 .setTerm(position.getTerm())

@@ -24,28 +24,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One term in which this member leads: the only door to the log. It is made when everything committed earlier is applied here, and
- * closed for ever when leadership is lost, in doubt, or given up. A batch that got into the log under another term is rejected when
- * it is applied, so what an old leader still had in mind does no harm.
+ * A term in which this member is the leader, and the only means of writing to the log. It opens once all earlier
+ * committed entries are applied locally, and closes permanently when leadership is lost, in doubt, or given up. A batch
+ * that enters the log under another term is rejected when it is applied, so the late proposals of a deposed leader are
+ * harmless.
  *
- * <p>The first proposal of which the log does not say that it was applied closes the term, since what was submitted after it relied
- * on it. A batch that is refused for its size or for want of room is refused before {@link #submit} returns and leaves the term open.
+ * <p>The first proposal that the log does not confirm as applied closes the term, because later proposals depend on it.
+ * A batch that is too large, or for which there is no capacity, is dropped before {@link #submit} returns and leaves
+ * the term open.
  */
 public final class LeaderTerm {
 
-    /** Batches on their way at a time. */
+    /** Maximum number of batches in flight. */
     public static final int MAX_IN_FLIGHT = 64;
 
-    /** Bytes of batches on their way at a time. */
+    /** Maximum total size of the batches in flight. */
     public static final int MAX_IN_FLIGHT_BYTES = 16 << 20;
 
-    /** Largest transaction. */
+    /** Maximum size of a transaction. */
     public static final int MAX_TRANSACTION_BYTES = 1 << 20;
 
-    /** Largest batch: Ratis' limit for an entry, less what is wrapped around it. */
+    /** Maximum size of a batch: Ratis' entry limit minus an allowance for the envelope. */
     public static final int MAX_BATCH_BYTES = RatisProperties.MAX_ENTRY_BYTES - (64 << 10);
 
-    /** Looks at who has waited too long, in a commit timeout. To set a timer for each proposal would wake a thread for each write. */
+    /** Number of deadline checks per commit timeout. A timer per proposal would wake a thread for every write. */
     private static final int LOOKS_PER_TIMEOUT = 10;
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTerm.class);
@@ -59,15 +61,15 @@ public final class LeaderTerm {
     private final AtomicBoolean open = new AtomicBoolean(true);
     private final Semaphore places = new Semaphore(MAX_IN_FLIGHT);
     private final Semaphore bytes = new Semaphore(MAX_IN_FLIGHT_BYTES);
-    /** When each has waited too long, in our own time. */
+    /** The deadline of each proposal in flight, in {@link System#nanoTime}. */
     private final Map<Proposal, Long> inFlight = new ConcurrentHashMap<>();
     private final LinkedBlockingQueue<Optional<Proposal>> queue = new LinkedBlockingQueue<>();
 
     /**
      * Opens a term.
      *
-     * @param codec makes bytes of batches
-     * @param raftLog hands a proposal to the log and returns once its place in the log is fixed
+     * @param codec serializes batches
+     * @param raftLog appends a proposal to the log and returns once its position is fixed
      * @param onClosed called once, on any thread; must not block
      */
     LeaderTerm(long number, Duration commitTimeout, EntryCodec codec,
@@ -79,28 +81,29 @@ public final class LeaderTerm {
         this.raftLog = raftLog;
         this.deadlines = deadlines;
         this.onClosed = onClosed;
-        // Ratis may block whoever appends, for as long as a disk stalls; the submitting thread must not wait for that.
+        // Ratis may block the appending thread for as long as the disk stalls; the submitting thread must not wait for
+        // that.
         Thread.ofPlatform().name("raft-append-" + number).daemon().start(this::append);
         watchDeadlines();
     }
 
-    /** Raft's number of the term; batches carry it. */
+    /** Returns the Raft term number, which batches must carry. */
     public long number() {
         return number;
     }
 
-    /** Whether the term still is open. Once it is not, it never is again. */
+    /** True while the term is open. A closed term never reopens. */
     public boolean isOpen() {
         return open.get();
     }
 
     /**
-     * Proposes a batch. One thread submits; the order of submission is the order of the log. If {@link #MAX_IN_FLIGHT} are on
-     * their way it waits for a place, at most the commit timeout.
+     * Proposes a batch. Only one thread may submit, and batches enter the log in submission order. If
+     * {@link #MAX_IN_FLIGHT} batches are in flight, blocks for at most the commit timeout.
      *
-     * @param batch with this term's number
-     * @return completed within the commit timeout after this call returned, or a tenth of it later; mostly on the thread that applies the
-     *         log, so continuations must only hand over
+     * @param batch must carry this term's number
+     * @return a future that completes within the commit timeout, plus at most a tenth of it, after this call returns.
+     *     It usually completes on the apply thread, so callbacks must only hand work off
      */
     public CompletableFuture<CommitOutcome> submit(Batch batch) throws InterruptedException {
         if (batch.getTerm() != number) {
@@ -121,13 +124,13 @@ public final class LeaderTerm {
         inFlight.put(proposal, System.nanoTime() + commitTimeout.toNanos());
         queue.add(Optional.of(proposal));
         if (!isOpen()) {
-            // Closed in between: whoever closed it may have missed this one.
+            // The term was closed concurrently, and the closing thread may have missed this proposal.
             proposal.abandon(closedReason(), new NotLeaderException(closedReason()));
         }
         return proposal.outcome();
     }
 
-    /** Closes the term; nothing is proposed in it any more, and this member gives up leadership. Any thread; never blocks. */
+    /** Closes the term: nothing more is proposed in it, and this member steps down. Thread-safe; never blocks. */
     public void close(String reason) {
         if (open.compareAndSet(true, false)) {
             settle(reason);
@@ -142,7 +145,7 @@ public final class LeaderTerm {
         onClosed.run();
     }
 
-    /** Proposals without an outcome. */
+    /** Returns the number of proposals without an outcome. */
     int inFlight() {
         return inFlight.size();
     }
@@ -176,7 +179,7 @@ public final class LeaderTerm {
         return true;
     }
 
-    /** Hands over one after the other: each call returns only when its entry has its place in the log. */
+    /** Appends proposals one at a time: each call returns only when the entry's position in the log is fixed. */
     private void append() {
         try {
             for (Optional<Proposal> next = queue.take(); next.isPresent(); next = queue.take()) {
@@ -192,7 +195,7 @@ public final class LeaderTerm {
 
     private void append(Proposal proposal) {
         try {
-            // Success says nothing new: the applying thread has completed the proposal by then.
+            // Success needs no handling: the apply thread has already completed the proposal.
             CompletableFuture<?> _ = raftLog.apply(proposal).whenComplete((reply, failure) -> {
                 if (failure != null) {
                     fail(proposal, failure);
@@ -206,8 +209,8 @@ public final class LeaderTerm {
     }
 
     /**
-     * Whatever the log answers but success, the entry may be in it and may be committed yet; and what was decided after it relied
-     * on it. Who sees the outcome finds the term closed.
+     * Fails a proposal and closes the term. After any reply other than success, the entry may still be in the log and
+     * get committed, and later decisions depend on it. The term is marked closed before the outcome becomes visible.
      */
     private void fail(Proposal proposal, Throwable cause) {
         boolean first = open.compareAndSet(true, false);

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a {@link LeaderTerm} when this member is the ready leader, and closes it when it no longer is. Ratis' callbacks come from
- * many threads, some with its locks held and perhaps late; they are only taken as an invitation to look at what Ratis says now.
+ * Opens a {@link LeaderTerm} when this member is the ready leader, and closes it when that ends. Ratis' callbacks
+ * arrive on many threads, some with its locks held, and may be late, so they only trigger a check of Ratis' current
+ * state.
  */
 final class LeaderTerms implements AutoCloseable {
 
@@ -45,10 +46,10 @@ final class LeaderTerms implements AutoCloseable {
     private volatile boolean handingOver;
 
     /**
-     * Not started yet.
+     * Creates an instance; {@link #start} starts it.
      *
-     * @param terms makes the term of a number
-     * @param tick how often it looks without being told to
+     * @param termFactory creates the term with a given number
+     * @param pollInterval the time between checks when there is no wake-up
      */
     LeaderTerms(LocalRaftServer server, LongFunction<LeaderTerm> terms, Duration tick) {
         this.server = server;
@@ -61,12 +62,12 @@ final class LeaderTerms implements AutoCloseable {
         observer.start();
     }
 
-    /** Something may have changed. Any thread; never blocks. */
+    /** Triggers a check, because leadership may have changed. Thread-safe; never blocks. */
     void lookAgain() {
         signal.release();
     }
 
-    /** Somebody leads. Any thread; never blocks. */
+    /** Notifies the listeners that a leader is known. Thread-safe; never blocks. */
     void leaderFound() {
         lookAgain();
         try {
@@ -76,7 +77,7 @@ final class LeaderTerms implements AutoCloseable {
         }
     }
 
-    /** Leadership is lost for sure, or in doubt. Any thread; never blocks. */
+    /** Closes the open term, because leadership is lost or in doubt. Thread-safe; never blocks. */
     void lost(String reason) {
         LeaderTerm open = term;
         if (open != null) {
@@ -89,12 +90,12 @@ final class LeaderTerms implements AutoCloseable {
         return Optional.ofNullable(term).filter(LeaderTerm::isOpen);
     }
 
-    /** Wall time since when the open term is; for display. */
+    /** Returns the wall time at which the open term was opened; for display only. */
     Optional<Instant> openSince() {
         return openTerm().map(open -> openedAt);
     }
 
-    /** A listener that comes late is told of the term that is open. */
+    /** Adds a listener, and notifies it of a term that is already open. */
     void add(LeadershipListener listener) {
         notifications.execute(() -> {
             listeners.add(listener);
@@ -105,7 +106,10 @@ final class LeaderTerms implements AutoCloseable {
         });
     }
 
-    /** The term of which the listeners know that it was opened and do not know that it was closed. Only on their thread. */
+    /**
+     * The term whose opening, but not yet whose closing, was reported to the listeners. Accessed only on the listener
+     * thread.
+     */
     private @Nullable LeaderTerm toldOpen;
 
     private void observe() {
@@ -149,11 +153,11 @@ final class LeaderTerms implements AutoCloseable {
     }
 
     /**
-     * Closes the open term and makes another voter the leader: the one that has most of the log among those that answer, and the
-     * next if that one does not take over.
+     * Closes the open term and transfers leadership to the most up-to-date responsive voter, or to the next if that one
+     * does not take over.
      *
-     * @param answering a voter that was silent for longer is not asked
-     * @return whether another one leads, or at least this member does not
+     * @param maxSilence voters that have not responded for longer are skipped
+     * @return true if another member is the leader, or at least this member is not
      */
     boolean handOver(Duration answering, Duration timeout) throws InterruptedException {
         Optional<LeaderTerm> open = openTerm();
@@ -167,7 +171,7 @@ final class LeaderTerms implements AutoCloseable {
             List<String> successors =
                     TransferCandidates.inOrder(server.voters(), server.answers(), server.committed(), answering);
             for (String successor : successors) {
-                // Half of what is left, so that there is time for the next one.
+                // Half of the remaining time, to leave time for the next candidate.
                 Duration patience = end.left().dividedBy(2);
                 if (patience.isPositive() && transfer(successor, patience)) {
                     return true;
@@ -193,7 +197,10 @@ final class LeaderTerms implements AutoCloseable {
         }
     }
 
-    /** The term is closed and Ratis still leads in it: without a new term nothing could be proposed. */
+    /**
+     * Steps down when the term is closed but Ratis still leads in it: nothing can be proposed until there is a new
+     * term.
+     */
     private void giveUp(LeaderTerm closed) {
         Thread.ofVirtual().name("raft-step-down").start(() -> {
             CompletableFuture<?> _ = server.stepDown(tick).whenComplete((reply, failure) -> {
@@ -225,13 +232,13 @@ final class LeaderTerms implements AutoCloseable {
                 listener.termClosed(about);
             }
         } catch (RuntimeException e) {
-            // A leader that did not begin properly must not stay one.
+            // A leader that failed to initialize must step down.
             log.error("A listener failed at {}", about, e);
             about.close("a listener failed: " + e);
         }
     }
 
-    /** Closes the open term, and waits a while until the listeners know. */
+    /** Closes the open term, and waits a bounded time for the listeners to be notified. */
     @Override
     public void close() {
         closing = true;

@@ -7,8 +7,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes the term of a leader that hears from no majority. Ratis looks for that only when its leader has nothing to do, so a leader
- * that is cut off and kept busy by its own writes would lead for ever.
+ * Closes the term of a leader that gets no responses from a quorum (Raft's CheckQuorum). Ratis checks this only while
+ * its leader is idle, so a partitioned leader that is busy with its own writes would otherwise lead forever.
  */
 final class LeaderWatchdog implements AutoCloseable {
 
@@ -22,10 +22,11 @@ final class LeaderWatchdog implements AutoCloseable {
     private long heardNanos;
 
     /**
-     * Not started yet.
+     * Creates the watchdog; {@link #start} starts it.
      *
-     * @param limit a follower counts if it answered within that time; without a majority for so long the term is closed
-     * @param tick how often it looks
+     * @param timeout a follower counts if it responded within this time; the term is closed after this long without a
+     *     quorum
+     * @param pollInterval the time between checks
      */
     LeaderWatchdog(LocalRaftServer server, LeaderTerms leadership, Duration limit, Duration tick, LongSupplier nanoTime) {
         this.server = server;
@@ -47,7 +48,7 @@ final class LeaderWatchdog implements AutoCloseable {
                 leadership.openTerm().ifPresent(this::check);
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // Interrupted by close().
         }
     }
 

@@ -1,18 +1,18 @@
 package dev.mure.manager.replication.raft;
 
 /**
- * Is told when this member's terms begin and end, and when somebody is found to lead. Called on one thread of its own, in order:
- * every opened term is closed before the next one is opened. It may block for a while; the term itself closes at once, whatever the
- * listener does.
+ * Receives notifications when this member's terms open and close, and when a leader becomes known. Called in order on a
+ * dedicated thread: every opened term is closed before the next is opened. A listener may block for a while; the term
+ * itself closes immediately regardless.
  */
 public interface LeadershipListener {
 
-    /** This member leads, and has applied everything that was committed before. */
+    /** Called when this member is the leader and has applied all earlier committed entries. */
     void termOpened(LeaderTerm term);
 
-    /** The term is over, for ever. */
+    /** Called when the term has ended permanently. */
     void termClosed(LeaderTerm term);
 
-    /** Somebody leads, perhaps this member. Its term may not be open yet. */
+    /** Called when a leader becomes known, possibly this member. The leader's term may not be open yet. */
     default void leaderFound() {}
 }

@@ -50,7 +50,7 @@ import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.ProtoUtils;
 
-/** Ratis' server in this process, in the few words that the package needs. Thread-safe. */
+/** A narrow facade over the Ratis server in this process. Thread-safe. */
 final class LocalRaftServer implements AutoCloseable {
 
     static {
@@ -63,7 +63,7 @@ final class LocalRaftServer implements AutoCloseable {
 
     private final RaftServer server;
     private final RaftServer.Division division;
-    /** The division again, to write by: the server would hand each write to another thread and wait for it. */
+    /** The division, used directly for writes: the server would hand each write to another thread and wait for it. */
     private final RaftClientAsynchronousProtocol writes;
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
@@ -77,7 +77,8 @@ final class LocalRaftServer implements AutoCloseable {
     /**
      * Builds a server; {@link #start} starts it.
      *
-     * @param group with this member alone for a new cluster, with nobody for a restart (what is stored counts) or a join
+     * @param group only this member for a new cluster; may be empty for a restart (the stored configuration applies) or
+     *     a join
      */
     static LocalRaftServer build(RaftPeerId id, RaftGroup group, StateMachine machine, RaftProperties properties,
             Parameters parameters) throws IOException {
@@ -87,7 +88,7 @@ final class LocalRaftServer implements AutoCloseable {
                 .setStateMachine(machine)
                 .setProperties(properties)
                 .setParameters(parameters)
-                // The default fails where a directory exists; this one makes it where there is none.
+                // The default option fails if the directory exists; RECOVER also creates a missing one.
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         try {
@@ -110,7 +111,7 @@ final class LocalRaftServer implements AutoCloseable {
         return server.getId().toString();
     }
 
-    /** Hands a message to the log; returns when its place in the log is fixed, or it was refused. */
+    /** Appends a proposal to the log; returns once its position is fixed or Ratis has rejected it. */
     CompletableFuture<RaftClientReply> append(Proposal proposal) {
         RaftClientRequest request = RaftClientRequest.newBuilder()
                 .setClientId(client)
@@ -123,12 +124,16 @@ final class LocalRaftServer implements AutoCloseable {
         return ask(() -> writes.submitClientRequestAsync(request));
     }
 
-    /** The term in which this member leads and has applied everything that was committed before; empty if there is none. */
+    /**
+     * Returns the term in which this member is the leader and has applied all earlier committed entries; empty if there
+     * is none.
+     */
     OptionalLong readyTerm() {
         DivisionInfo info = division.getInfo();
         long before = info.getCurrentTerm();
         boolean ready = divisionState() == LifeCycle.State.RUNNING && info.isLeader() && info.isLeaderReady();
-        // Leadership ends before the term changes: the same term on both sides is the one that is ready.
+        // Leadership ends before the term changes, so a term that is the same before and after the check is the ready
+        // one.
         return ready && info.getCurrentTerm() == before ? OptionalLong.of(before) : OptionalLong.empty();
     }
 
@@ -145,7 +150,7 @@ final class LocalRaftServer implements AutoCloseable {
         return new RaftStats(division.getMemberId().toString());
     }
 
-    /** Where the log's files are. */
+    /** Returns the directory of the log segments. */
     Path logDirectory() {
         return division.getRaftStorage().getStorageDir().getCurrentDir().toPath();
     }
@@ -158,7 +163,7 @@ final class LocalRaftServer implements AutoCloseable {
         return Optional.ofNullable(division.getInfo().getLeaderId()).map(RaftPeerId::toString);
     }
 
-    /** Who answered this member lately; nobody if it does not lead. */
+    /** Returns the time since each follower's last response; lists no followers if this member is not the leader. */
     PeerResponses answers() {
         RoleInfoProto role = roleInfo();
         Map<String, Duration> silence = new HashMap<>();
@@ -168,7 +173,7 @@ final class LocalRaftServer implements AutoCloseable {
         return new PeerResponses(peerId(), silence, Duration.ofMillis(role.getRoleElapsedTimeMs()));
     }
 
-    /** Log index up to which each member has the log committed, as it said with its last answer. */
+    /** Returns each member's commit index, as reported in its last response. */
     Map<String, Long> committed() {
         return division.getCommitInfos()
                 .stream()
@@ -187,19 +192,20 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /**
-     * Has the log applied as far as this member had applied it before. Ratis by itself waits until a leader says how far it is committed, and
-     * until then the state is that of the newest snapshot, which may not know the other members.
+     * Raises the commit index, so that the log is applied as far as this member had applied it before. Ratis would
+     * otherwise wait for a leader's commit index, and until then the state would be that of the latest snapshot, which
+     * may lack the other members.
      */
     void takeAsCommitted(long index) {
         boolean _ = division.getRaftLog().updateCommitIndex(index, currentTerm(), false);
     }
 
-    /** Log index up to which the log is on this member's disk. */
+    /** Returns the log index up to which the log is flushed to this member's disk. */
     long flushIndex() {
         return division.getRaftLog().getFlushIndex();
     }
 
-    /** The newest entry that this member has, in its log or in its snapshot; empty if it has none. */
+    /** Returns this member's last entry, in its log or its snapshot; empty if it has none. */
     Optional<TermIndex> lastEntry() {
         return Optional.ofNullable(division.getRaftLog().getLastEntryTermIndex())
                 .or(() -> Optional.ofNullable(division.getStateMachine().getLatestSnapshot())
@@ -212,10 +218,10 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /**
-     * Has the connection to another member made if there is none, by a question about a group that does not exist, which can change
-     * nothing. Blocks until it is answered.
+     * Opens the connection to a peer, if there is none, by sending a pre-vote for a nonexistent group, which has no
+     * side effects. Blocks until the response arrives.
      *
-     * @throws IOException always, or nearly so: that group is not known
+     * @throws IOException almost always, because the peer does not have that group
      */
     void knock(String peerId) throws IOException {
         RaftRpcRequestProto addressed = RaftRpcRequestProto.newBuilder()
@@ -228,12 +234,13 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /**
-     * Has this member stand for election if it has heard no leader for so long. By itself Ratis does, but not as long as it is busy with what a
-     * leader sent, and parts of a snapshot that it refuses count as that for ever.
+     * Makes this member start an election if it has not heard from a leader for the given time. Ratis does so itself,
+     * but not while a request from a leader is outstanding, and snapshot chunks that it rejects count as outstanding
+     * forever.
      */
     void standIfLeaderless(Duration silence) throws IOException {
         if (waitsInVain(silence)) {
-            refuseOwnVote(true); // Returns when it is not busy.
+            refuseOwnVote(true); // Returns only once Ratis is no longer busy.
             if (waitsInVain(silence)) {
                 refuseOwnVote(false);
             }
@@ -246,7 +253,10 @@ final class LocalRaftServer implements AutoCloseable {
                 && follower.getLeaderInfo().getLastRpcElapsedTimeMs() >= silence.toMillis();
     }
 
-    /** A candidate whose log is empty. A real vote, even so, begins the next term, in which Ratis counts anew. */
+    /**
+     * Sends this member a vote request from a candidate with an empty log, which it denies. Unlike a pre-vote, a real
+     * request still starts the next term, in which Ratis resets its count of outstanding requests.
+     */
     private void refuseOwnVote(boolean rehearsal) throws IOException {
         RaftRpcRequestProto toItself = RaftRpcRequestProto.newBuilder()
                 .setRequestorId(server.getId().toByteString())
@@ -260,12 +270,12 @@ final class LocalRaftServer implements AutoCloseable {
                 .build());
     }
 
-    /** Has the connection to another member made anew. Blocks until the old one is closed. */
+    /** Recreates the connection to a peer. Blocks until the old connection is closed. */
     void reconnect(String peerId, Exception reason) {
         server.getServerRpc().handleException(RaftPeerId.valueOf(peerId), reason, true);
     }
 
-    /** Gives up leadership without a successor. */
+    /** Steps down without naming a successor. */
     CompletableFuture<RaftClientReply> stepDown(Duration timeout) {
         return ask(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(client, server.getId(),
                 division.getMemberId().getGroupId(), calls.incrementAndGet(), null, timeout.toMillis())));
@@ -286,7 +296,7 @@ final class LocalRaftServer implements AutoCloseable {
                 division.getMemberId().getGroupId(), calls.incrementAndGet(), arguments)));
     }
 
-    /** Takes a voter out, if the voters are those still. */
+    /** Removes a voter, provided that the voters are still {@code expected}. */
     CompletableFuture<RaftClientReply> remove(Set<Voter> present, String peerId) {
         List<RaftPeer> remaining = present.stream()
                 .filter(voter -> !voter.peerId().equals(peerId))
@@ -305,14 +315,17 @@ final class LocalRaftServer implements AutoCloseable {
         return RaftPeer.newBuilder().setId(voter.peerId()).setAddress(voter.address()).build();
     }
 
-    /** Has the state machine asked for its newest snapshot, and the log purged behind it. */
+    /** Makes Ratis fetch the latest snapshot from the state machine and purge the log that it covers. */
     CompletableFuture<RaftClientReply> adoptSnapshot(Duration timeout) {
         long anyGap = 1;
         return ask(() -> server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(client, server.getId(),
                 division.getMemberId().getGroupId(), calls.incrementAndGet(), timeout.toMillis(), anyGap)));
     }
 
-    /** Waits while it closes itself: {@link #close} returns at once then, and Ratis goes on to write. */
+    /**
+     * Waits while Ratis is closing itself. During that time {@link #close} would return immediately, although Ratis is
+     * still writing.
+     */
     void awaitOwnEnd(Duration timeout) throws InterruptedException {
         Deadline deadline = Deadline.in(timeout);
         while (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED && !deadline.isOver()) {
@@ -320,7 +333,7 @@ final class LocalRaftServer implements AutoCloseable {
         }
     }
 
-    /** Closes it; waits for Ratis' threads. */
+    /** Closes the server and waits for Ratis' threads. */
     @Override
     public void close() {
         try {
@@ -334,7 +347,7 @@ final class LocalRaftServer implements AutoCloseable {
         try {
             return division.getInfo().getRoleInfoProto();
         } catch (IllegalStateException e) {
-            // Ratis insists that a leader's term is the current one, which just changed.
+            // Ratis asserts that a leader's term is the current term, which has just changed.
             return RoleInfoProto.getDefaultInstance();
         }
     }
@@ -349,7 +362,10 @@ final class LocalRaftServer implements AutoCloseable {
         CompletableFuture<RaftClientReply> make() throws IOException;
     }
 
-    /** Failures come in three ways: thrown, in the future, and in the reply. This leaves the last two. */
+    /**
+     * Ratis reports failures in three ways: by throwing, in the future, and in the reply. Converts a thrown failure
+     * into a failed future.
+     */
     private static CompletableFuture<RaftClientReply> ask(Call call) {
         try {
             return call.make();
@@ -359,8 +375,8 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /**
-     * Ratis ends the process where it can't bind its port, and makes itself the handler of everybody's uncaught exceptions. Both
-     * are ours to decide.
+     * Ratis exits the process if it cannot bind its port, and installs itself as the default uncaught exception
+     * handler. Disables both, because they are the application's decisions.
      */
     private static void keepRatisFromExiting() {
         Thread.UncaughtExceptionHandler ours = Thread.getDefaultUncaughtExceptionHandler();

@@ -1,13 +1,13 @@
 package dev.mure.manager.replication.raft;
 
-/** What a member is in Raft at a moment. */
+/** A member's current Raft role. */
 public enum MemberRole {
-    /** Leads, or begins to: it may not have applied everything yet. */
+    /** The leader, which may not have applied all earlier entries yet. */
     LEADER,
-    /** Stands for election. */
+    /** Campaigns in an election. */
     CANDIDATE,
     /** Follows a leader, or waits for one. */
     FOLLOWER,
-    /** Waits to be admitted, or does not vote. */
+    /** Waits to be admitted, or is a non-voting member. */
     LISTENER
 }

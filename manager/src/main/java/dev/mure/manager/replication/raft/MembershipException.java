@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-/** A change of the members that was refused or did not succeed. The members are what they were. */
+/** Thrown when a membership change was rejected or failed. The membership is unchanged. */
 public final class MembershipException extends Exception {
 
     private static final long serialVersionUID = 1L;

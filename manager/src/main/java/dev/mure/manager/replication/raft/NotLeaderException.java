@@ -1,6 +1,6 @@
 package dev.mure.manager.replication.raft;
 
-/** This member does not lead, or stopped leading while it was asked. Ask again, or ask the leader. */
+/** Thrown when this member is not the leader, or lost leadership during the call. Retry, or call the leader. */
 public final class NotLeaderException extends Exception {
 
     private static final long serialVersionUID = 1L;

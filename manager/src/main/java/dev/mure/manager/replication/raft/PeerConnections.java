@@ -12,39 +12,42 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the connections to the other members open. Followers have nothing to tell each other until an election, and then the handshake
- * of a connection that is made only now would take longer than the election.
+ * Keeps the connections to the other members open. Followers exchange no messages until an election, and the handshake
+ * of a connection opened only then would take longer than the election.
  *
- * <p>A connection that can't be made is tried again and again: gRPC by itself waits longer after each failure, in the end two minutes, and
- * for so long a member that came back would not be asked for its vote. One on which nothing comes any more is made anew, since the kernel
- * too waits longer each time.
+ * <p>A failed connection is retried at a fixed interval: gRPC's own backoff grows to two minutes, during which a member
+ * that has come back would receive no vote requests. A connection that has gone silent is recreated, because the
+ * kernel's retransmissions back off too.
  */
 final class PeerConnections implements AutoCloseable {
 
     private static final Duration PERIOD = Duration.ofSeconds(2);
     private static final Duration PERIOD_WITHOUT_ANSWER = Duration.ofMillis(250);
-    /** A member that has just started, on a machine that is busy, may need seconds for its first answer. */
+    /** A member that has just started on a busy host may need seconds for its first response. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final LocalRaftServer server;
     private final Runnable removed;
-    /** Who looks after the connection to a member. */
+    /** The keep-alive thread of each peer. */
     private final Map<String, Thread> keepers = new ConcurrentHashMap<>();
-    /** When a member last answered, or else the connection to it was made; in {@link System#nanoTime}. */
+    /** The {@link System#nanoTime} of each peer's last response, or else of the last connection attempt. */
     private final Map<String, Long> heard = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
     /**
-     * Of one member.
+     * Creates the connections of one member.
      *
-     * @param removed told when another member says that this one was removed
+     * @param onRemoved called when a peer reports that this member was removed
      */
     PeerConnections(LocalRaftServer server, Runnable removed) {
         this.server = server;
         this.removed = removed;
     }
 
-    /** There may be members to whom there is no connection yet: who has just come may lead a moment later. Any thread; never blocks. */
+    /**
+     * Starts keep-alive for peers that have none yet, because a member that has just joined may become the leader a
+     * moment later. Thread-safe; never blocks.
+     */
     void lookAgain() {
         others().forEach(other -> keepers.computeIfAbsent(other,
                 peer -> Thread.ofVirtual().name("raft-path-to-" + peer).start(() -> keepOpen(peer))));
@@ -69,14 +72,15 @@ final class PeerConnections implements AutoCloseable {
     }
 
     /**
-     * Whether it is a member still; else its keeper is given up in the same step. While a snapshot comes Ratis knows fewer members for a
-     * moment: a keeper that ends just when the others are back would be taken for one that goes on.
+     * Returns true if the peer is still a member; otherwise unregisters its thread in the same atomic step. While a
+     * snapshot is being installed, Ratis briefly reports fewer members: a thread that exits just as the peers reappear
+     * would otherwise be mistaken for a running one.
      */
     private boolean isWanted(String peer) {
         return keepers.computeIfPresent(peer, (id, keeper) -> others().contains(id) ? keeper : null) != null;
     }
 
-    /** It answers that it knows nothing of what it was asked about, or not at all. Returns whether it answered. */
+    /** Returns true if the peer responded. The expected response is an error about an unknown group. */
     private boolean knock(String peer) {
         long begun = System.nanoTime();
         try {
@@ -96,7 +100,10 @@ final class PeerConnections implements AutoCloseable {
         return true;
     }
 
-    /** Whether to give a connection up. While this member leads, what sends the log tries again to connect by itself. */
+    /**
+     * True if the connection should be recreated. While this member is the leader, the log appender retries a failed
+     * connection attempt itself.
+     */
     private boolean isUseless(String peer, long begun, Exception failure) {
         return PeerRpc.isUnconnected(failure)
                 ? server.role() != MemberRole.LEADER

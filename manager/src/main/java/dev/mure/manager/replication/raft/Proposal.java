@@ -12,8 +12,8 @@ import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * A batch on its way into the log. It travels through Ratis as the request's message, so that the applying thread finds it again,
- * and so that nothing that came over the network can pass for one.
+ * A batch proposed to the log. It passes through Ratis as the request's message, so that the apply thread can retrieve
+ * it, and so that no message from the network can be mistaken for a proposal.
  */
 final class Proposal implements Message {
 
@@ -28,10 +28,10 @@ final class Proposal implements Message {
     private final CompletableFuture<CommitOutcome> outcome = new CompletableFuture<>();
 
     /**
-     * A queued proposal.
+     * Creates a queued proposal.
      *
-     * @param codec makes the bytes that are to lie in the log
-     * @param onDone called once, on whatever thread ends it; it completes {@link #outcome()}
+     * @param codec encodes the batch for the log
+     * @param onDone called once, on the thread that finishes the proposal; must complete {@link #outcome()}
      */
     Proposal(Batch batch, EntryCodec codec, BiConsumer<Proposal, CommitOutcome> onDone) {
         this.batch = batch;
@@ -43,7 +43,7 @@ final class Proposal implements Message {
         return outcome;
     }
 
-    /** What is proposed, so that who proposed it need not decrypt it. */
+    /** Returns the batch, so that the proposing member need not decrypt it. */
     Batch batch() {
         return batch;
     }
@@ -53,17 +53,17 @@ final class Proposal implements Message {
         return content;
     }
 
-    /** Whether it may be handed to the log: not if the term ended first. */
+    /** Marks the proposal as handed over to the log; returns false if the term ended first. */
     boolean handOver() {
         return stage.compareAndSet(Stage.QUEUED, Stage.HANDED_OVER);
     }
 
-    /** The applying thread has applied it. */
+    /** Called by the apply thread once it has applied the batch. */
     void applied(List<TransactionResult> results, long stateIndex) {
         finish(Stage.HANDED_OVER, new CommitOutcome.Applied(results, stateIndex));
     }
 
-    /** Gives it up: refused if it was never handed to the log, else unknown. */
+    /** Abandons the proposal: the outcome is dropped if it was never handed over to the log, otherwise unknown. */
     void abandon(String reason, Throwable cause) {
         if (!finish(Stage.QUEUED, new CommitOutcome.Refused(reason))) {
             finish(Stage.HANDED_OVER, new CommitOutcome.Unknown(cause));

@@ -20,7 +20,7 @@ import org.apache.ratis.io.CorruptedFileException;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.exceptions.ChecksumException;
 
-/** The ways in which a member begins: in an empty directory, alone or to join others, and with what it had before. */
+/** Starts a member: in an empty directory, to create or join a cluster, or from its existing data. */
 public final class RaftBootstrap {
 
     private static final Duration FIRST_TERM_TIMEOUT = Duration.ofSeconds(30);
@@ -28,9 +28,9 @@ public final class RaftBootstrap {
     private RaftBootstrap() {}
 
     /**
-     * Makes a cluster of one member. Returns when it leads.
+     * Creates a single-member cluster. Returns once the member is the leader.
      *
-     * @throws RaftStartException if the directory belongs to a cluster already, or the member can't start
+     * @throws RaftStartException if the directory already belongs to a cluster, or the member cannot start
      */
     public static RaftMember initialise(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId,
             String nodeId) throws RaftStartException, InterruptedException {
@@ -38,11 +38,11 @@ public final class RaftBootstrap {
     }
 
     /**
-     * Makes a member that knows nobody yet and waits to be admitted by the leader ({@link RaftMember#admit} there, {@link
-     * RaftMember#awaitAdmission} here). Returns when it listens.
+     * Creates a member without peers that waits for the leader to admit it ({@link RaftMember#admit} on the leader,
+     * {@link RaftMember#awaitAdmission} here). Returns once the member is listening.
      *
-     * @param keys those of the cluster must be in it before it is admitted
-     * @throws RaftStartException if the directory belongs to a cluster already, or the member can't start
+     * @param keys must contain the cluster's keys before the member is admitted
+     * @throws RaftStartException if the directory already belongs to a cluster, or the member cannot start
      */
     public static RaftMember join(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId, UUID groupId,
             String nodeId) throws RaftStartException {
@@ -50,11 +50,11 @@ public final class RaftBootstrap {
     }
 
     /**
-     * Goes on with what is in the data directory. Returns when it listens; the state is that of the newest snapshot, and a moment later what this
-     * member had applied.
+     * Restarts a member from its data directory. Returns once the member is listening; the state is then that of the
+     * latest snapshot, and shortly afterwards the state that the member had applied before.
      *
-     * @throws RaftStartException if the directory belongs to no cluster, something in it is missing or damaged, or the member can't
-     *         start
+     * @throws RaftStartException if the directory belongs to no cluster, a file in it is missing or corrupt, or the
+     *     member cannot start
      */
     public static RaftMember restart(RaftSettings settings, PeerTls tls, DataKeys keys) throws RaftStartException {
         return restart(settings, RaftEnvironment.real(tls, keys));
@@ -66,7 +66,7 @@ public final class RaftBootstrap {
         RaftPeer self = RaftPeer.newBuilder().setId(identity.peerId()).setAddress(settings.advertisedAddress()).build();
         RaftMember member = begin(settings, identity, List.of(self), environment);
         try {
-            // Only the first entry of the log says who the members are.
+            // The membership is recorded only by the first log entry.
             member.feed().awaitLog(0, FIRST_TERM_TIMEOUT);
             identity.commit(settings);
             return member;
@@ -98,7 +98,8 @@ public final class RaftBootstrap {
         try {
             VoteFile.requireTerm(identity.groupDir(settings).resolve("current"), 0);
             VotersFile.repair(settings, identity);
-            // Ratis falls back to them for a moment with each snapshot that it is sent. With none, an election just then would close it.
+            // Ratis briefly falls back to these members whenever it receives a snapshot. With an empty list, an
+            // election at that moment would close the server.
             members = VotersFile.members(settings, identity);
         } catch (IOException e) {
             throw explained(settings, e);
@@ -132,7 +133,7 @@ public final class RaftBootstrap {
         }
     }
 
-    /** A failure in words that say what to do. */
+    /** Translates a failure into an exception with an actionable message. */
     private static RaftStartException explained(RaftSettings settings, Throwable failure) {
         Throwable root = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -11,13 +11,13 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.server.GrpcServices;
 
 /**
- * What a test replaces.
+ * The dependencies of a member that tests replace.
  *
  * @param nanoTime monotonic time
- * @param services looks at incoming calls
- * @param tuning changes Ratis' settings at the end
- * @param keys with which log and snapshots are encrypted
- * @param tls what members show and accept; empty: they talk in clear
+ * @param services intercepts incoming calls
+ * @param tuning makes final changes to the Ratis properties
+ * @param keys the keys that encrypt log and snapshots
+ * @param tls the certificates that members present and accept; empty for plaintext
  */
 record RaftEnvironment(LongSupplier nanoTime, GrpcServices.Customizer services, Consumer<RaftProperties> tuning,
         DataKeys keys, Optional<PeerTls> tls) {

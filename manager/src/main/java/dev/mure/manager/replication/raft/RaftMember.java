@@ -45,14 +45,14 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
 
 /**
- * This manager's membership in the cluster. Made by {@link RaftBootstrap}; from then on it takes part in elections, applies what is
- * committed, and leads when it is elected. Thread-safe.
+ * This manager's member of the Raft group. Once created by {@link RaftBootstrap}, it takes part in elections, applies
+ * committed entries, and leads when elected. Thread-safe.
  */
 public final class RaftMember implements AutoCloseable {
 
-    /** A follower answers several times in this time while it is alive. */
+    /** A live follower responds several times within this time. */
     private static final Duration ANSWERING = Duration.ofSeconds(1);
-    /** Any leader would have been heard within that many of the longest election timeouts. */
+    /** Number of maximum election timeouts within which any leader would have made contact. */
     private static final int SILENT_ELECTIONS = 5;
     private static final Duration ADMISSION_POLL = Duration.ofMillis(20);
     private static final String REMOVED =
@@ -79,7 +79,7 @@ public final class RaftMember implements AutoCloseable {
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().name("raft-deadlines").daemon().factory());
 
-    /** Not started yet. */
+    /** Creates the member; {@link #start} starts it. */
     RaftMember(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
             RaftEnvironment environment)
             throws IOException {
@@ -112,7 +112,7 @@ public final class RaftMember implements AutoCloseable {
         membership = new VoterChanges(server);
     }
 
-    /** Returns when it listens; a member that can't start is closed. */
+    /** Returns once the member is listening. Closes a member that cannot start. */
     void start() throws IOException, RaftStartException {
         try {
             server.start();
@@ -133,7 +133,10 @@ public final class RaftMember implements AutoCloseable {
         paths.lookAgain();
     }
 
-    /** The others would go on to talk to the old address, and Ratis takes a new one under the same id for no change at all. */
+    /**
+     * Rejects an address change: the peers would keep using the old address, and Ratis does not treat a new address
+     * under the same id as a configuration change.
+     */
     private void requireSameAddress() throws RaftStartException {
         Optional<String> moved = server.voters()
                 .find(peerId())
@@ -152,113 +155,117 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    /** Who this member is. */
     public RaftIdentity identity() {
         return identity;
     }
 
-    /** {@code <node id>-<incarnation>}. */
+    /** Returns the Raft id, {@code <node id>-<incarnation>}. */
     public String peerId() {
         return identity.peerId();
     }
 
-    /** The newest entry that this member has, committed or not. */
+    /** Returns this member's last entry, committed or not. */
     Optional<TermIndex> lastEntry() {
         return server.lastEntry();
     }
 
-    /** Whether the cluster was made anew out of this member, and its state does not say so yet. */
+    /** True if the cluster was recovered by force from this member, and the state does not record that yet. */
     public boolean recovered() {
         return ForcedRecovery.isMarked(settings);
     }
 
-    /** Whether it has got another address with that, at which no agent looks for it yet. */
+    /** True if that recovery gave the member a new address, which the agents do not have yet. */
     public boolean moved() throws IOException {
         return ForcedRecovery.isMoved(settings);
     }
 
     /**
-     * The state says that the cluster was made anew.
+     * Deletes the recovery marker, once the state records the recovery.
      *
-     * @throws IOException if that can't be noted; it will be said again after the next start
+     * @throws IOException if the marker cannot be deleted; the recovery is then reported again after the next start
      */
     public void recoveryNoted() throws IOException {
         ForcedRecovery.unmark(settings);
     }
 
-    /** The newest Raft term that this member knows of; never goes back. What a {@link TermProbe} asks for. */
+    /**
+     * Returns the highest Raft term that this member has seen, which never decreases. This is the value that a
+     * {@link TermProbe} queries.
+     */
     public long currentTerm() {
         return server.currentTerm();
     }
 
-    /** What this member is now. */
     public MemberRole role() {
         return server.role();
     }
 
-    /** How often somebody was found to lead, this member included, since the process began. */
+    /**
+     * Returns the number of times that a new leader, including this member, has been seen since the process started.
+     */
     public long leadersFound() {
         return leadersFound.sum();
     }
 
-    /** What Ratis measures of this member. */
+    /** Returns Ratis' metrics for this member. */
     public RaftStats figures() {
         return server.figures();
     }
 
     /**
-     * What this member has on disk.
+     * Returns the size of this member's log and latest snapshot.
      *
-     * @throws IOException if the directory can't be read
+     * @throws IOException if the directory cannot be read
      */
     public DiskUsage diskUse() throws IOException {
         return DiskUsage.look(server.logDirectory(), directory.newest());
     }
 
-    /** Log index of the newest entry that this member has, committed or not; −1 if it has none. */
+    /** Returns the log index of this member's last entry, committed or not; -1 if it has none. */
     public long lastIndex() {
         return server.lastEntry().map(TermIndex::getIndex).orElse(-1L);
     }
 
-    /** Who leads, as far as this member knows. */
+    /** Returns the current leader, as known to this member. */
     public Optional<String> leaderPeerId() {
         return server.leaderPeerId();
     }
 
-    /** The applied state. */
+    /** Returns the feed of the applied state. */
     public StateFeed feed() {
         return feed;
     }
 
-    /** Adds a listener; it is told of a term that is open already. */
+    /** Adds a listener, and notifies it of a term that is already open. */
     public void onLeadership(LeadershipListener listener) {
         leadership.add(listener);
     }
 
-    /** The term in which this member leads now. */
+    /** Returns the open term; empty if this member is not the leader. */
     public Optional<LeaderTerm> openTerm() {
         return leadership.openTerm();
     }
 
-    /** A way to read what is committed now, for the time when this member leads. */
+    /** Creates a barrier for linearizable reads, which works whenever this member is the leader. */
     public ReadBarrier readBarrier(TermProbe probe) {
         return new ReadBarrier(peerId(), leadership::openTerm, server::voters, server::commitIndex, probe,
                 settings.electionTimeoutMax().multipliedBy(4));
     }
 
-    /** Log index up to which this member knows the log to be committed. */
+    /** Returns the commit index, as known to this member. */
     public long commitIndex() {
         return server.commitIndex();
     }
 
     /**
-     * Makes a joining member a voter; on the leader. Returns when it has caught up, or at once if it is one.
+     * Makes a joining member a voter; call on the leader. Returns once the member has caught up, or immediately if it
+     * is already a voter.
      *
-     * @param peerId of a member that runs and waits
+     * @param peerId the id of a running member that waits for admission
      * @param raftAddress its {@code HOST:PORT}
-     * @throws NotLeaderException if this member does not lead
-     * @throws MembershipException if it does not answer, or is known under another address
-     * @throws TimeoutException if it is not done yet; it may be later
+     * @throws NotLeaderException if this member is not the leader
+     * @throws MembershipException if the joining member does not respond, or is known under another address
+     * @throws TimeoutException if the change is not complete yet; it may complete later
      */
     public void admit(String peerId, String raftAddress, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
@@ -266,11 +273,12 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Takes another member out of the voters; on the leader. Returns when that is committed, or at once if it is none.
+     * Removes another member from the voters; call on the leader. Returns once the change is committed, or immediately
+     * if the member is not a voter.
      *
-     * @throws NotLeaderException if this member does not lead, or is the one that is to go
-     * @throws MembershipException if the others could not go on without it; nothing changed
-     * @throws TimeoutException if it is not done yet; it may be later
+     * @throws NotLeaderException if this member is not the leader, or is the member to remove
+     * @throws MembershipException if the remaining voters would have no quorum; nothing has changed
+     * @throws TimeoutException if the change is not complete yet; it may complete later
      */
     public void release(String peerId, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
@@ -280,12 +288,15 @@ public final class RaftMember implements AutoCloseable {
         membership.release(peerId, ANSWERING, timeout);
     }
 
-    /** Why the others could not go on without a voter, as far as this member can see; empty if it does not lead. */
+    /**
+     * Returns the reason why the remaining voters could not continue without the given one, as seen by this member;
+     * empty if they could, or if this member is not the leader.
+     */
     public Optional<String> removalObstacle(String peerId) throws InterruptedException {
         return membership.removalObstacle(peerId, ANSWERING);
     }
 
-    /** Waits until this member is a voter; returns whether it is. */
+    /** Waits until this member is a voter; returns false on timeout. */
     public boolean awaitAdmission(Duration timeout) throws InterruptedException {
         Deadline deadline = Deadline.in(timeout);
         while (!isVoter(peerId()) && !deadline.isOver()) {
@@ -294,17 +305,20 @@ public final class RaftMember implements AutoCloseable {
         return isVoter(peerId());
     }
 
-    /** Whether a member votes, as far as this member knows. */
+    /** True if the given member is a voter, as known to this member. */
     public boolean isVoter(String peerId) {
         return voters().stream().anyMatch(voter -> voter.peerId().equals(peerId));
     }
 
-    /** Who votes, as far as this member knows. During a change: the new members. */
+    /** Returns the voters, as known to this member; during a membership change, the new set. */
     public Set<Voter> voters() {
         return server.voters().current();
     }
 
-    /** The voters that answered within that time, this one included; empty if this member does not lead. */
+    /**
+     * Returns the voters that responded within the given time, including this one; empty if this member is not the
+     * leader.
+     */
     public List<String> reachableVoters(Duration within) {
         if (openTerm().isEmpty()) {
             return List.of();
@@ -317,12 +331,15 @@ public final class RaftMember implements AutoCloseable {
                 .toList();
     }
 
-    /** Wall time since when this member leads, for display; empty if it does not. */
+    /** Returns the wall time at which this member became the leader, for display; empty if it is not the leader. */
     public Optional<Instant> leadingSince() {
         return leadership.openSince();
     }
 
-    /** Whether every voter is known to have the log committed so far; never if this member does not lead. */
+    /**
+     * True if every voter is known to have committed the log up to the given index; always false if this member is not
+     * the leader.
+     */
     public boolean allHave(long logIndex) {
         if (openTerm().isEmpty()) {
             return false;
@@ -331,7 +348,10 @@ public final class RaftMember implements AutoCloseable {
         return voters().stream().allMatch(voter -> committed.getOrDefault(voter.peerId(), -1L) >= logIndex);
     }
 
-    /** Committed log entries that each other member is not known to have; empty if this member does not lead. */
+    /**
+     * Returns, for each other member, the number of committed entries that it is not known to have; empty if this
+     * member is not the leader.
+     */
     public Map<String, Long> lag() {
         if (openTerm().isEmpty()) {
             return Map.of();
@@ -343,24 +363,24 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * Makes another member the leader, before a planned stop: the one that has most of the log among those that answer. Whoever proposes
-     * should have stopped: what is still on its way has an unknown outcome.
+     * Transfers leadership to the most up-to-date responsive voter, before a planned stop. Stop proposing first:
+     * proposals still in flight get an unknown outcome.
      *
-     * @return whether this member no longer leads
+     * @return true if this member is no longer the leader
      */
     public boolean handOver(Duration timeout) throws InterruptedException {
         return leadership.handOver(settings.electionTimeoutMax(), timeout);
     }
 
     /**
-     * Completed, on a thread of its own, when this member can't go on: the process must end with the reason's exit code. Never
-     * completed by {@link #close}.
+     * Returns a future that completes, on a dedicated thread, when this member cannot continue; the process must then
+     * exit with the reason's exit code. {@link #close} never completes it.
      */
     public CompletableFuture<FatalReason> died() {
         return fate.died();
     }
 
-    /** Closes the open term, if there is one, and takes no part any more. Waits until Ratis' threads have ended. */
+    /** Closes the open term, if any, and stops taking part in the cluster. Waits for Ratis' threads to terminate. */
     @Override
     public void close() {
         if (!closed.compareAndSet(false, true)) {
@@ -379,8 +399,9 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /**
-     * After an entry that can't be applied Ratis closes its server by itself. Closed from outside just before that, the thread that
-     * applies would never end: it waits to reach the end of the log, and does not apply any more.
+     * Waits for Ratis to close its own server, which it does after an entry fails to apply. If the server were closed
+     * externally just before that, the apply thread would never terminate: it waits to reach the end of the log, but no
+     * longer applies entries.
      */
     private void awaitOwnEnd() {
         boolean closesItself = fate.reason().map(FatalReason::kind)
@@ -408,7 +429,7 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    /** What the state machine tells, handed over to whom it concerns. */
+    /** Dispatches the state machine's callbacks to the affected components. */
     private final class Observer implements ReplicatedState.Observer {
         @Override
         public void leadershipChanged() {

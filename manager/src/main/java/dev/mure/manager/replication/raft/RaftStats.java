@@ -11,18 +11,21 @@ import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.apache.ratis.thirdparty.com.codahale.metrics.Snapshot;
 import org.apache.ratis.thirdparty.com.codahale.metrics.Timer;
 
-/** What Ratis counts and times of one member, since the process began. Each call looks anew. Thread-safe. */
+/**
+ * Ratis' counters and timers for one member, since the process started. Every call reads the current values.
+ * Thread-safe.
+ */
 public final class RaftStats {
 
     private static final double NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * How long something took.
+     * A latency summary. All but the count cover the last few minutes and are in seconds.
      *
-     * @param count how often it was done
-     * @param median seconds; as the following, of the last minutes
-     * @param p99 seconds; 99 of 100 were quicker
-     * @param longest seconds
+     * @param count the number of operations
+     * @param median the 50th percentile
+     * @param p99 the 99th percentile
+     * @param max the maximum
      */
     public record Durations(long count, double median, double p99, double longest) {
 
@@ -37,29 +40,29 @@ public final class RaftStats {
 
     private final String member;
 
-    /** The figures of the member whom Ratis calls so. */
+    /** Creates the stats of the member with the given Ratis member id. */
     RaftStats(String member) {
         this.member = member;
     }
 
-    /** Elections in which the member stood, won or not. */
+    /** Returns the number of elections in which the member was a candidate, whether it won or not. */
     public long elections() {
         return count(LeaderElectionMetrics.RATIS_LEADER_ELECTION_METRICS,
                 LeaderElectionMetrics.LEADER_ELECTION_COUNT_METRIC);
     }
 
-    /** Elections in which the member stood and too few answered in time. */
+    /** Returns the number of the member's elections in which too few voters responded in time. */
     public long electionTimeouts() {
         return count(LeaderElectionMetrics.RATIS_LEADER_ELECTION_METRICS,
                 LeaderElectionMetrics.LEADER_ELECTION_TIMEOUT_COUNT_METRIC);
     }
 
-    /** The forcing of the log to disk. */
+    /** Returns the latency of syncing the log to disk. */
     public Durations logSync() {
         return durations(SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME);
     }
 
-    /** The appending of an entry to the log, until it is on disk. */
+    /** Returns the latency from appending an entry until it is on disk. */
     public Durations logAppend() {
         return durations(SegmentedRaftLogMetrics.RAFT_LOG_APPEND_ENTRY_LATENCY);
     }

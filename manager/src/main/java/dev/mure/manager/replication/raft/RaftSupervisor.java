@@ -10,14 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks once a second whether the server really works. Ratis says that its server runs, and even that it leads, after the part that
- * does the work was closed.
+ * Checks once a second that the Ratis server really works. Ratis reports its server as running, and even as the leader,
+ * after the division that does the work has been closed.
  */
 final class RaftSupervisor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(RaftSupervisor.class);
     private static final Duration TICK = Duration.ofSeconds(1);
-    /** Counted in looks and not in time, so that a machine that slept is not taken for a member that is stuck. */
+    /** Counted in checks rather than in time, so that a suspended host is not mistaken for a stuck member. */
     private static final int STUCK_AFTER = 60;
 
     private final LocalRaftServer server;
@@ -30,9 +30,9 @@ final class RaftSupervisor implements AutoCloseable {
     private int looksWithoutProgress;
 
     /**
-     * Not started yet.
+     * Creates the supervisor; {@link #start} starts it.
      *
-     * @param silence of all leaders, after which this member has to stand for election
+     * @param leaderlessTimeout the time without contact from any leader after which this member must start an election
      */
     RaftSupervisor(LocalRaftServer server, StateFeed feed, AppliedIndexFile mark, FatalErrorSignal fate, Duration silence) {
         this.server = server;
@@ -54,7 +54,7 @@ final class RaftSupervisor implements AutoCloseable {
                 check();
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // Interrupted by close().
         }
     }
 
@@ -66,7 +66,7 @@ final class RaftSupervisor implements AutoCloseable {
         mark.flushed(server.flushIndex());
         try {
             server.standIfLeaderless(silence);
-        } catch (IOException | RuntimeException e) { // It looks again, and at the rest too.
+        } catch (IOException | RuntimeException e) { // Retried at the next check; the remaining checks still run.
             log.debug("Ratis does not run yet, or not any more", e);
         }
         long applied = feed.logIndex();

@@ -22,9 +22,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Linearizable reads. The leader notes how far the log is committed, then asks the voters for their terms: if a majority is not
- * above its own, nobody led a later term when the index was noted, so nothing newer was committed. Needs no clock and no lease.
- * Reads that come while a round is under way share the next one. Thread-safe.
+ * Implements linearizable reads (Raft's ReadIndex). The leader records its commit index, then queries the voters for
+ * their terms: if a majority has no higher term, there was no leader of a later term when the index was recorded, so
+ * nothing newer was committed. Needs neither clocks nor leases. Reads that arrive during a round share the next round.
+ * Thread-safe.
  */
 public final class ReadBarrier {
 
@@ -41,9 +42,9 @@ public final class ReadBarrier {
     private boolean running;
 
     /**
-     * A barrier.
+     * Creates a barrier.
      *
-     * @param roundTimeout how long a round waits for a majority
+     * @param roundTimeout the maximum time that a round waits for a quorum
      */
     ReadBarrier(String self, Supplier<Optional<LeaderTerm>> openTerm, Supplier<Voters> voters, LongSupplier commitIndex,
             TermProbe probe, Duration roundTimeout) {
@@ -56,10 +57,10 @@ public final class ReadBarrier {
     }
 
     /**
-     * The log index that a read must have applied to see everything that was committed before this call.
+     * Returns the log index that a member must have applied for a read to see everything committed before this call.
      *
-     * @return for {@link StateFeed#awaitLog} of any member
-     * @throws NotLeaderException if this member does not lead, or no majority confirmed it
+     * @return an index for {@link StateFeed#awaitLog} on any member
+     * @throws NotLeaderException if this member is not the leader, or no quorum confirmed its leadership
      */
     public long readIndex(Duration timeout) throws NotLeaderException, TimeoutException, InterruptedException {
         if (openTerm.get().isEmpty()) {
@@ -126,7 +127,7 @@ public final class ReadBarrier {
             if (!term.isOpen()) {
                 throw new NotLeaderException("term " + term.number() + " is over");
             }
-            // A change of the voters meanwhile: rare, and simply done again.
+            // The voters rarely change during a round; if they did, repeat it.
             if (voters.get().equals(asked)) {
                 return index;
             }
@@ -162,7 +163,9 @@ public final class ReadBarrier {
         }
     }
 
-    /** The next answer; null when it is too late, or the term ended meanwhile so that no answer helps. */
+    /**
+     * Returns the next response; null if the deadline has passed, or the term has ended so that no response can help.
+     */
     private static @Nullable Answer next(LinkedBlockingQueue<Answer> answers, LeaderTerm term, Deadline deadline)
             throws InterruptedException {
         Answer answer = null;

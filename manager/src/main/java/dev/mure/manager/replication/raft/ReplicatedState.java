@@ -55,34 +55,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated state machine. Entries are applied by one thread of Ratis, one by one: the next state is made as a value and
- * published by swapping one reference. Nothing that an entry holds may throw out of here, because Ratis then closes the server, on
- * every member and again at each restart; the one exception is an entry that this build must not skip, where closing is the aim.
+ * The replicated state machine. One Ratis thread applies the entries in order: it builds the next state as an immutable
+ * value and publishes it by swapping one reference. No entry's content may cause an exception to escape, because Ratis
+ * then closes the server, on every member and again after every restart. The only exception is an entry that this
+ * version must not skip, where closing is intended.
  */
 final class ReplicatedState extends BaseStateMachine {
 
-    /** What it tells. Called on Ratis' threads, some with its locks held: must only hand over. */
+    /**
+     * Callbacks of the state machine. Called on Ratis' threads, some with its locks held, so they must only hand work
+     * off.
+     */
     interface Observer {
-        /** Leader, term or members may be different. */
+        /** Called when the leader, term or membership may have changed. */
         void leadershipChanged();
 
-        /** Somebody leads of whom this member did not know it. */
+        /** Called when this member learns of a new leader. */
         void leaderFound();
 
-        /** This member stopped leading. */
+        /** Called when this member has lost leadership. */
         void leadershipLost();
 
-        /** An entry, or a snapshot up to it, was applied. */
+        /** Called when an entry, or a snapshot up to that entry, has been applied. */
         void applied(TermIndex entry);
 
-        /** Who the members are was committed. */
+        /** Called when a membership configuration has been committed. */
         void configured(long term, long index, RaftConfigurationProto configuration);
 
-        /** Ratis closed the server, for whatever reason. */
+        /** Called when Ratis has closed the server, for any reason. */
         void closed();
     }
 
-    /** How a batch changes the state: {@link Applier#apply}, except in a test of what happens when it fails. */
+    /** Applies a batch to the state: {@link Applier#apply}, except in tests of apply failures. */
     interface Rules {
         ApplyResult apply(ClusterState state, Batch batch, long entryTerm);
     }
@@ -91,7 +95,7 @@ final class ReplicatedState extends BaseStateMachine {
             + " manager, empty its data directory and join as a new manager";
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
-    /** Shorter than the leader waits for the answer to a snapshot. */
+    /** Shorter than the leader's timeout for the response to a snapshot. */
     private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(20);
 
     private final Rules rules;
@@ -103,13 +107,13 @@ final class ReplicatedState extends BaseStateMachine {
     private final FatalErrorSignal fate;
     private final TermIndex appliedBefore;
     private final Observer observer;
-    /** Held from the moment in which a snapshot takes the place of the directory until it is loaded. */
+    /** Held from the moment an incoming snapshot replaces the directory until the snapshot is loaded. */
     private final Semaphore replacing = new Semaphore(1);
 
     /**
-     * Not initialised yet.
+     * Creates the state machine, which Ratis initializes later.
      *
-     * @param appliedBefore what this member is known to have had on its disk and applied
+     * @param appliedBefore the last entry that this member is known to have flushed and applied
      */
     ReplicatedState(Rules rules, EntryCodec codec, DataKeys keys, StateFeed feed, SnapshotDirectory snapshots,
             SnapshotWriter writer, FatalErrorSignal fate, TermIndex appliedBefore, Observer observer) {
@@ -138,7 +142,10 @@ final class ReplicatedState extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    /** An incoming snapshot is about to take the place of the directory. On a thread of Ratis, while entries may be being applied. */
+    /**
+     * Called when an incoming snapshot is about to replace the directory. Runs on a Ratis thread, possibly while
+     * entries are being applied.
+     */
     @Override
     public void pause() {
         requireRoomInLog();
@@ -150,7 +157,10 @@ final class ReplicatedState extends BaseStateMachine {
         forceIncomingSnapshot();
     }
 
-    /** Thrown, for Ratis does not ask. The leader then sends its snapshot again, unless it hears meanwhile that nothing is missing. */
+    /**
+     * Rejects an incoming snapshot that conflicts with the log by throwing, because Ratis has no hook for that. The
+     * leader then resends its snapshot, unless it learns meanwhile that no entries are missing.
+     */
     private void requireRoomInLog() {
         try {
             Path arrivals = arrivals();
@@ -159,7 +169,7 @@ final class ReplicatedState extends BaseStateMachine {
             if (objection.isPresent()) {
                 DurableFiles.deleteTree(arrivals);
                 RuntimeException refusal = new IllegalStateException("a snapshot is not taken: " + objection.get());
-                refusal.setStackTrace(new StackTraceElement[0]); // Ratis logs it as an error, and it is none.
+                refusal.setStackTrace(new StackTraceElement[0]); // Expected, but Ratis logs it as an error.
                 throw refusal;
             }
         } catch (IOException e) {
@@ -167,7 +177,10 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /** Ratis never loads a snapshot that takes the place of one that is being loaded, and nothing is applied any more. */
+    /**
+     * Waits for the previous snapshot to load. Ratis never loads a snapshot that replaces one that is still loading,
+     * and then applies nothing more.
+     */
     private void awaitLoaded() {
         try {
             if (!replacing.tryAcquire(LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -180,12 +193,12 @@ final class ReplicatedState extends BaseStateMachine {
     }
 
     private void loaded() {
-        // One at most, also after a snapshot whose installation failed or that was not waited for.
+        // Leave exactly one permit, even after a failed installation or a wait that timed out.
         replacing.drainPermits();
         replacing.release();
     }
 
-    /** Ratis does not force what it received to disk, and drops the log that it replaces. */
+    /** Ratis does not sync a received snapshot to disk, yet drops the log that the snapshot replaces. */
     private void forceIncomingSnapshot() {
         try {
             DurableFiles.forceTree(arrivals());
@@ -194,7 +207,7 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /** On the applying thread, after the directory was replaced. */
+    /** Called on the apply thread, after the directory was replaced. */
     @Override
     public void reinitialize() throws IOException {
         try {
@@ -213,7 +226,7 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /** Where Ratis puts what it receives, in a directory for each snapshot. */
+    /** Returns the directory in which Ratis stores incoming snapshots, one subdirectory each. */
     private Path arrivals() throws IOException {
         return groupDir().resolve("tmp");
     }
@@ -241,7 +254,10 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    /** The leader, when somebody proposes. Only this process does, with an object that can't have come over the network. */
+    /**
+     * Called on the leader for each proposal. Accepts only a {@link Proposal}, which this process creates and which
+     * cannot arrive over the network.
+     */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) {
         TransactionContext.Builder context =
@@ -249,7 +265,7 @@ final class ReplicatedState extends BaseStateMachine {
         if (request.getMessage() instanceof Proposal proposal) {
             return context.setStateMachineContext(proposal).build();
         }
-        // Not thrown: that would leave the request in Ratis' retry cache, and whoever tries again would hang.
+        // Not thrown: that would leave the request in Ratis' retry cache, and a retry would hang.
         return context.build()
                 .setException(new StateMachineException("only the leader's own process proposes", null, false));
     }
@@ -277,7 +293,7 @@ final class ReplicatedState extends BaseStateMachine {
         } catch (UnsupportedEntryException e) {
             throw stop(entry, e);
         } catch (KeyMissingException | IntegrityException e) {
-            // Other members may well read it, so it must not be passed over.
+            // Other members may be able to read the entry, so it must not be skipped.
             fate.die(FatalReason.Kind.UNREADABLE,
                     "log entry " + entry.getIndex() + ": " + e.getMessage() + ": " + WAY_OUT);
             throw new UncheckedIOException(e);
@@ -291,12 +307,12 @@ final class ReplicatedState extends BaseStateMachine {
         } catch (UnsupportedEntryException e) {
             throw stop(entry, e);
         } catch (RuntimeException e) {
-            // The same on every member: the batch is rejected, and the cluster goes on to live.
+            // The failure is the same on every member, so reject the batch and keep the cluster running.
             log.error("Entry {} can't be applied and is rejected", entry.getIndex(), e);
             TransactionResult rejected = new TransactionResult.Rejected("it can't be applied: " + e);
             return new ApplyResult(before, StateDelta.NONE, Collections.nCopies(batch.getTransactionsCount(), rejected));
         } catch (Error e) {
-            // Memory is this member's own trouble: to go on would make it differ from the others.
+            // Running out of memory is local to this member: continuing would make its state diverge from the others.
             fate.die(FatalReason.Kind.APPLY_FAILED, "entry " + entry.getIndex() + " could not be applied: " + e);
             throw e;
         }
@@ -304,7 +320,7 @@ final class ReplicatedState extends BaseStateMachine {
         return applied;
     }
 
-    /** What comes next in the log may be encrypted with them. */
+    /** Stores the data keys that an entry introduces, because the next entries may be encrypted with them. */
     private void adoptKeys(LogEntryProto entry, Batch batch, ApplyResult applied) {
         List<DataKey> begun = IntroducedKeys.of(batch, applied.results());
         if (!begun.isEmpty()) {
@@ -323,13 +339,16 @@ final class ReplicatedState extends BaseStateMachine {
         return new KeyLock(state.cluster().flatMap(cluster -> UnlockKey.in(cluster.getEncryption())), state.index());
     }
 
-    /** Closes the server: this member must neither skip the entry nor vote for what it does not understand. */
+    /**
+     * Raises a fatal error and returns the exception that closes the server: this member must neither skip an
+     * unsupported entry nor vote for it.
+     */
     private UnsupportedEntryException stop(LogEntryProto entry, UnsupportedEntryException cause) {
         fate.die(FatalReason.Kind.UNSUPPORTED, "log entry " + entry.getIndex() + ": " + cause.getMessage());
         return cause;
     }
 
-    /** An entry of Ratis itself was passed. */
+    /** Called when the log has advanced past one of Ratis' internal entries. */
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         super.notifyTermIndexUpdated(term, index);
@@ -358,15 +377,15 @@ final class ReplicatedState extends BaseStateMachine {
         observer.leadershipLost();
     }
 
-    /** After it Ratis takes nothing more and says that all is well. */
+    /** After a log failure Ratis accepts no more entries, but still reports itself as healthy. */
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
-        // A task of Ratis that says so may only repeat that an earlier one failed.
+        // Report the root cause: the failing Ratis task may only repeat that an earlier one failed.
         fate.die(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
         observer.leadershipLost();
     }
 
-    /** Only what the writer has finished; writing here would hold up applying. */
+    /** Only adopts a snapshot that the writer has finished; writing one here would block the apply thread. */
     @Override
     public long takeSnapshot() {
         return snapshots.adopt().map(TermIndex::getIndex).orElse(RaftLog.INVALID_LOG_INDEX);
@@ -382,7 +401,7 @@ final class ReplicatedState extends BaseStateMachine {
         return snapshots.getLatestSnapshot();
     }
 
-    /** Reading through Ratis can be stale, so nothing is ever read this way; see {@link ReadBarrier}. */
+    /** Unused, because reads through Ratis can be stale; see {@link ReadBarrier}. */
     @Override
     public CompletableFuture<Message> query(Message request) {
         return CompletableFuture.completedFuture(Message.EMPTY);

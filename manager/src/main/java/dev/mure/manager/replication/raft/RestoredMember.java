@@ -21,23 +21,23 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 
 /**
- * The directory of a member that is alone in a new Raft group and holds a state that was made elsewhere, as its first snapshot. Members
- * of the group that the state is from can't talk to it, whatever addresses they know.
+ * Writes the data directory of the only member of a new Raft group, with a state from elsewhere as its first snapshot.
+ * Members of the group that the state came from cannot communicate with it, whatever addresses they have.
  */
 public final class RestoredMember {
 
-    /** Of the snapshot; the log begins behind it. */
+    /** Position of the snapshot; the log starts after it. */
     private static final TermIndex FIRST = TermIndex.valueOf(1, 1);
 
     private RestoredMember() {}
 
     /**
-     * Writes the directory; {@link RaftBootstrap#restart} opens it. The identity comes last, so that a directory that is only half written is
-     * not taken for a member.
+     * Writes the directory, which {@link RaftBootstrap#restart} then opens. The identity is written last, so that a
+     * half-written directory is not mistaken for a member.
      *
-     * @param settings of the member; the directory must not belong to a cluster
-     * @param keys those of the directory
-     * @throws RaftStartException if it does, or if it can't be written
+     * @param settings the member's settings; its directory must not belong to a cluster
+     * @param keys the directory's data keys
+     * @throws RaftStartException if the directory belongs to a cluster, or cannot be written
      */
     public static RaftIdentity write(RaftSettings settings, DataKeys keys, String clusterId, String nodeId,
             ClusterState state) throws RaftStartException {

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes snapshots on its own thread. The applying thread only says how far it is and, when one is due and the writer is free, hands
- * over the state; as that is immutable, applying goes on meanwhile.
+ * Writes snapshots on a dedicated thread. The apply thread only reports its progress and, when a snapshot is due and
+ * the writer is idle, hands over the state. The state is immutable, so entries continue to be applied during the write.
  */
 final class SnapshotWriter implements AutoCloseable {
 
@@ -25,14 +25,14 @@ final class SnapshotWriter implements AutoCloseable {
     private static final Duration ADOPTION_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(10);
     private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
-    /** A member under load is always behind by what is on its way, and by entries of Ratis itself. */
+    /** A member under load always lags by the entries in flight, and by Ratis' internal entries. */
     private static final int USUAL_LAG = 16;
-    /** After a start that had much of the log to apply: elections and the first decisions need the processor more. */
+    /** Delay after a start that replayed much of the log: elections and the first decisions need the CPU more. */
     private static final Duration CALM_AFTER_START = Duration.ofSeconds(10);
 
     private record Capture(ClusterState state, TermIndex position) {}
 
-    /** Tells Ratis of a snapshot that lies ready. */
+    /** Notifies Ratis of a finished snapshot. */
     interface Adoption {
         void adopt(Duration timeout) throws InterruptedException, ExecutionException, TimeoutException;
     }
@@ -42,7 +42,7 @@ final class SnapshotWriter implements AutoCloseable {
     private final Adoption adoption;
     private final LongSupplier commitIndex;
     private final LongSupplier nanoTime;
-    /** Takes a state only while the writer waits for one. */
+    /** Accepts a state only while the writer is waiting for one. */
     private final SynchronousQueue<Capture> handOver = new SynchronousQueue<>();
     private final Thread thread;
     private long entries;
@@ -54,9 +54,9 @@ final class SnapshotWriter implements AutoCloseable {
     private long calmUntilNanos;
 
     /**
-     * Not started yet.
+     * Creates the writer; {@link #start} starts it.
      *
-     * @param commitIndex log index up to which entries may be applied
+     * @param commitIndex supplies the log index up to which entries may be applied
      */
     SnapshotWriter(SnapshotPolicy policy, SnapshotDirectory directory, Adoption adoption, LongSupplier commitIndex,
             LongSupplier nanoTime) {
@@ -74,11 +74,11 @@ final class SnapshotWriter implements AutoCloseable {
         thread.start();
     }
 
-    /** An entry was applied. Applying thread only; never blocks. */
+    /** Called after an entry is applied. Apply thread only; never blocks. */
     void applied(ClusterState state, TermIndex position, int size) {
         entries++;
         bytes += size;
-        // A start that applies much of the log must not share the processor with the writer.
+        // Log replay at startup must not compete with the writer for the CPU.
         boolean caughtUp = commitIndex.getAsLong() - position.getIndex() <= USUAL_LAG;
         if (!caughtUp && !caughtUpOnce) {
             calmUntilNanos = nanoTime.getAsLong() + CALM_AFTER_START.toNanos();
@@ -89,12 +89,12 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    /** A snapshot is due, whatever the policy says. Applying thread only. */
+    /** Makes a snapshot due, regardless of the policy. Apply thread only. */
     void want() {
         wanted = true;
     }
 
-    /** The state came from a snapshot. Applying thread only. */
+    /** Called after the state is restored from a snapshot. Apply thread only. */
     void restored() {
         newestBytes = directory.newestBytes();
         begunAnew();
@@ -124,13 +124,13 @@ final class SnapshotWriter implements AutoCloseable {
                     if (Thread.currentThread().isInterrupted()) {
                         return;
                     }
-                    // The log is whole without it, and the next one is due soon.
+                    // The log is complete without this snapshot, and the next one is due soon.
                     log.warn("No snapshot at {}: {}", capture.position, e.toString());
                     Thread.sleep(PAUSE_AFTER_FAILURE);
                 }
             }
         } catch (InterruptedException e) {
-            // Closed.
+            // Interrupted by close().
         }
     }
 
@@ -144,7 +144,10 @@ final class SnapshotWriter implements AutoCloseable {
         }
     }
 
-    /** Breaks off what is being written; it is removed at the next start. Waits for that, so that the directory is free afterwards. */
+    /**
+     * Aborts a write in progress, whose file is deleted at the next start. Waits for the thread to exit, so that the
+     * directory is no longer in use.
+     */
     @Override
     public void close() {
         thread.interrupt();

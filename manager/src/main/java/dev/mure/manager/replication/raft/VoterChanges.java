@@ -21,7 +21,7 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.jspecify.annotations.Nullable;
 
-/** Changes who votes, on the leader. One change at a time; a second one waits for the first. */
+/** Adds and removes voters, on the leader. Only one change runs at a time; a second waits for the first. */
 final class VoterChanges {
 
     private static final Duration RETRY = Duration.ofMillis(50);
@@ -32,7 +32,7 @@ final class VoterChanges {
         this.server = server;
     }
 
-    /** Brings a running, empty member up to date and makes it a voter. Done at once if it is one. */
+    /** Brings a running, empty member up to date and makes it a voter. No-op if it already is one. */
     void admit(Voter voter, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
         Deadline deadline = Deadline.in(timeout);
@@ -52,7 +52,7 @@ final class VoterChanges {
         }
     }
 
-    /** Takes a voter out, if the others can go on without it. Done at once if it is none. */
+    /** Removes a voter, provided that the remaining voters have a quorum. No-op if the member is not a voter. */
     void release(String peerId, Duration answering, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
         if (peerId.equals(server.peerId())) {
@@ -80,8 +80,9 @@ final class VoterChanges {
     }
 
     /**
-     * What speaks against taking a voter out, as the leader sees it; empty if this member does not lead. A new leader may need so long
-     * as a follower has to answer before it can say that somebody is silent.
+     * Returns the reason why a voter must not be removed, as seen by the leader; empty if there is none, or this member
+     * is not the leader. A new leader may have to wait up to {@code maxSilence} before it can consider a follower
+     * unreachable.
      */
     Optional<String> removalObstacle(String peerId, Duration answering) throws InterruptedException {
         while (server.role() == MemberRole.LEADER) {
@@ -96,7 +97,10 @@ final class VoterChanges {
         return Optional.empty();
     }
 
-    /** Ratis takes an id that it knows under a new address for no change at all. */
+    /**
+     * True if the voter is in the stable configuration. Rejects an address change, because Ratis does not treat a known
+     * id with a new address as a change.
+     */
     private boolean isMember(Voter voter) throws MembershipException {
         Voters voters = server.voters();
         Optional<Voter> known = voters.find(voter.peerId());
@@ -122,7 +126,7 @@ final class VoterChanges {
         switch (failure) {
             case ReconfigurationInProgressException busy -> Thread.sleep(RETRY);
             case LeaderNotReadyException soon -> Thread.sleep(RETRY);
-            // Somebody else changed the members meanwhile.
+            // The membership was changed concurrently.
             case SetConfigurationException changed -> Thread.sleep(RETRY);
             case LeaderSteppingDownException leaving -> throw new NotLeaderException("leadership is being given up");
             case org.apache.ratis.protocol.exceptions.NotLeaderException elsewhere ->

@@ -1,11 +1,12 @@
 /**
- * Replication: one log of batches, applied in the same order by every manager. It keeps the members of the cluster, opens and
- * closes {@link dev.mure.manager.replication.raft.LeaderTerm}s, publishes each applied state through {@link dev.mure.manager.replication.raft.feed.StateFeed},
- * and writes and loads snapshots. The only package that sees Apache Ratis; no Ratis type crosses its border.
+ * Raft replication: one log of batches, which every manager applies in the same order. This package manages the cluster
+ * membership, opens and closes {@link dev.mure.manager.replication.raft.LeaderTerm}s, publishes each applied state
+ * through {@link dev.mure.manager.replication.raft.feed.StateFeed}, and writes and loads snapshots. It is the only
+ * package that uses Apache Ratis, and exposes no Ratis types.
  *
- * <p>Neighbours: {@code store} says how a batch changes the state and knows nothing of this package; {@code leader} proposes through
- * a term; {@code dispatcher} and {@code api} read from the feed; the main class starts a member and ends the process when
- * {@link dev.mure.manager.replication.raft.RaftMember#died()} says so.
+ * <p>Related packages: {@code store} defines how a batch changes the state, and does not depend on this package;
+ * {@code leader} proposes through a term; {@code dispatcher} and {@code api} read from the feed; the main class starts
+ * a member, and exits the process when {@link dev.mure.manager.replication.raft.RaftMember#died()} completes.
  */
 @NullMarked
 package dev.mure.manager.replication.raft;

@@ -20,9 +20,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * In what two states differ for users. Nothing of single tasks, of which there are too many; nor what Mure notes for itself.
+ * Derives user-visible events from the difference between two states. Task-level changes, which are too numerous, and
+ * Mure's internal bookkeeping produce no events.
  *
- * @param author who made the one into the other; empty if nobody asked for it
+ * @param author the user who caused the change; empty if no user requested it
  */
 record EventDeriver(ClusterState before, ClusterState after, String author) {
 
@@ -31,7 +32,11 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
     private static final String UPDATE = "update";
     private static final String REMOVE = "remove";
 
-    /** @param delta where they may differ */
+    /**
+     * Returns the events.
+     *
+     * @param delta the objects that may differ
+     */
     List<Event> in(StateDelta delta) {
         List<Event> events = new ArrayList<>();
         delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
@@ -73,7 +78,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                 .orElse("");
     }
 
-    /** Why a rollout stopped or goes back. */
+    /** Adds the reason why a rollout paused or is rolling back. */
     private static void explain(Map<String, String> attributes, Rollout rollout) {
         switch (rollout.getState()) {
             case ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED -> {
@@ -110,12 +115,14 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         return NodeDocument.isManager(node) ? "manager" : "worker";
     }
 
-    /** Another version of a secret or config is an update of that name; what becomes of the older ones is none. */
+    /**
+     * A new version of a secret or config is an update of that name; changes to superseded versions produce no event.
+     */
     private Optional<Event> ofObject(String id) {
         Optional<NamedObject> old = before.object(id).filter(object -> !object.getSuperseded());
         Optional<NamedObject> now = after.object(id).filter(object -> !object.getSuperseded());
         String type = now.or(() -> old).map(NamedObject::getKindCase).map(EventDeriver::type).orElse("");
-        // All managers must derive the same events, and older ones see none in a network that is marked as removed.
+        // All managers must derive the same events, and older versions derive none when a network is marked as removed.
         boolean removedNetwork = old.filter(NamedObject::hasNetwork).isPresent()
                 && after.featureLevel() >= MARKED_NETWORKS_SINCE_LEVEL;
         if (type.isEmpty() || (now.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
@@ -127,7 +134,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                 : comingOrGoing(type, id, old.map(NamedObject::getName), now.map(NamedObject::getName));
     }
 
-    /** Empty for what users don't know as objects of the swarm. */
+    /** Returns the event type; empty for kinds that users do not see as swarm objects. */
     private static String type(KindCase kind) {
         return switch (kind) {
             case SECRET -> "secret";

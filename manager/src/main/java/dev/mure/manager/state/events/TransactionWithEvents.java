@@ -9,17 +9,17 @@ import dev.mure.v1.Transaction;
 import java.util.List;
 
 /**
- * A transaction as it goes into the log, with the events that it causes. Members keep those and find none by themselves: they may be of builds
- * that would find others.
+ * A transaction as it is written to the log, including the events that it causes. Members store these events and never
+ * derive any themselves, because different versions might derive different events.
  *
- * @param applied what becomes of the state that it was decided on
+ * @param applied the result of applying the transaction to the state that it was decided on
  */
 public record TransactionWithEvents(Transaction transaction, ApplyResult applied) {
 
     /**
-     * Adds the events to one that was decided.
+     * Derives the events of a decided transaction and adds them to it.
      *
-     * @param author who asked for it; empty if nobody did
+     * @param author the requesting user; empty if there is none
      */
     public static TransactionWithEvents of(ClusterState before, Transaction decided, String author) {
         ApplyResult applied = Applier.applyAhead(before, decided);

@@ -1,4 +1,7 @@
-/** What transactions mean to users, in the words of Docker's events. Pure: the leader asks, and the answer is in the log. */
+/**
+ * Derives user-visible events from transactions, in the format of Docker's events. Pure: the leader derives the events
+ * and writes them to the log.
+ */
 @NullMarked
 package dev.mure.manager.state.events;
 

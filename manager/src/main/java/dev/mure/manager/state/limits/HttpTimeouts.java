@@ -3,18 +3,18 @@ package dev.mure.manager.state.limits;
 import java.time.Duration;
 
 /**
- * How long an HTTP client may take, so that slow and abandoned ones are cut. A stream is different: it may be silent, but who reads
- * nothing of it is cut too.
+ * Timeouts that disconnect slow and abandoned HTTP clients. A stream may be idle indefinitely, but a client that stops
+ * reading it is disconnected too.
  *
- * @param head until the head of a request is there, TLS included
- * @param body until its body is there
- * @param answer until the answer has gone out
- * @param message until a message of a stream has gone out
+ * @param head for receiving the request line and headers, including the TLS handshake
+ * @param body for receiving the request body
+ * @param response for sending the response
+ * @param message for sending one message of a stream
  * @param idle between two requests
  */
 public record HttpTimeouts(Duration head, Duration body, Duration answer, Duration message, Duration idle) {
 
-    /** What docs/developers/limits.md says. */
+    /** The values documented in docs/developers/limits.md. */
     public static final HttpTimeouts USUAL = new HttpTimeouts(Duration.ofSeconds(10), Duration.ofSeconds(30),
             Duration.ofSeconds(120), Duration.ofSeconds(30), Duration.ofSeconds(60));
 }

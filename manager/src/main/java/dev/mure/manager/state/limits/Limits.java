@@ -3,61 +3,75 @@ package dev.mure.manager.state.limits;
 import dev.mure.spec.SpecLimits;
 import java.time.Duration;
 
-/** The limits that callers of a manager run into. Each is far above what normal use needs, and each is in docs/developers/limits.md. */
+/**
+ * The limits that a manager enforces on its callers. Each is far above what normal use needs, and is documented in
+ * docs/developers/limits.md.
+ */
 public final class Limits {
 
-    /** Bytes of a gRPC message, either way. */
+    /** Maximum size of a gRPC message, in either direction. */
     public static final int MESSAGE_BYTES = 16 << 20;
-    /** Bytes of the body of an HTTP request: above {@link SpecLimits#REQUEST_BYTES}, since JSON is longer than what it says. */
+    /**
+     * Maximum size of an HTTP request body. Above {@link SpecLimits#REQUEST_BYTES}, because JSON is larger than the
+     * message that it encodes.
+     */
     public static final int BODY_BYTES = 2 << 20;
-    /** Bytes of all headers of a gRPC call. */
+    /** Maximum total size of the headers of a gRPC call. */
     public static final int HEADER_BYTES = 16 << 10;
-    /** Bytes of an HTTP request's line and headers. As large as Docker's limit, since dockerode repeats the body in the query. */
+    /**
+     * Maximum size of an HTTP request's line and headers. As large as Docker's limit, because dockerode repeats the
+     * body in the query.
+     */
     public static final int HTTP_HEADER_BYTES = 1 << 20;
-    /** Levels of messages in messages; protobuf's own limit in both codecs. */
+    /** Maximum nesting depth of messages; protobuf's own limit in both codecs. */
     public static final int DEPTH = 100;
 
-    /** Calls that an address may make at once without a certificate, or for one. */
+    /** Burst of calls that one address may make without a certificate, or to request one. */
     public static final int UNKNOWN_CALLS_AT_ONCE = 100;
-    /** Such calls per second of an address for longer. */
+    /** Sustained rate of anonymous calls from one address. */
     public static final int UNKNOWN_CALLS_PER_SECOND = 20;
-    /** The same for all addresses together. */
+    /** Burst of anonymous calls from all addresses together. */
     public static final int ALL_UNKNOWN_CALLS_AT_ONCE = 1_000;
-    /** Such calls per second of all addresses together. */
+    /** Sustained rate of anonymous calls from all addresses together. */
     public static final int ALL_UNKNOWN_CALLS_PER_SECOND = 200;
-    /** Addresses whose rates are remembered; that which was not heard for the longest time is forgotten. */
+    /** Maximum number of addresses whose rates are tracked; the least recently seen is evicted. */
     public static final int ADDRESSES = 10_000;
 
-    /** Connections to the gRPC port with the certificate of one node or operator, or without one from one address. */
+    /**
+     * Maximum number of connections to the gRPC port per node or operator certificate or, without a certificate, per
+     * address.
+     */
     public static final int CONNECTIONS_OF_ONE = 64;
-    /** Bytes of one call that may wait on the gRPC port until they are read; each follower of a log has a call for each task. */
+    /** Maximum unread bytes per call on the gRPC port; every client that follows a log has one call per task. */
     public static final int UNREAD_BYTES = 64 << 10;
-    /** Calls at a time on one gRPC connection. */
+    /** Maximum number of concurrent calls on one gRPC connection. */
     public static final int CALLS_OF_A_CONNECTION = 1_000;
-    /** Streams that a client may break off within {@link #RESETS_WITHIN} before its connection is ended. */
+    /**
+     * Maximum number of streams that a client may reset within {@link #RESET_WINDOW} before its connection is closed.
+     */
     public static final int RESETS = 1_000;
     /** See {@link #RESETS}. */
     public static final Duration RESETS_WITHIN = Duration.ofSeconds(10);
-    /** Streams of one agent's node, with a session or on the way to one. */
+    /** Maximum number of streams per agent node, including those whose session is not established yet. */
     public static final int STREAMS_OF_A_NODE = 4;
-    /** Sessions of a manager. */
+    /** Maximum number of agent sessions per manager. */
     public static final int SESSIONS = 10_000;
-    /** Watches of a manager. */
+    /** Maximum number of watches per manager. */
     public static final int WATCHES = 1_000;
-    /** Clients of a manager that read logs. */
+    /** Maximum number of clients that read logs, per manager. */
     public static final int LOG_READERS = 500;
-    /** Tasks whose lines one of them reads at a time. */
+    /** Maximum number of tasks whose logs one client reads concurrently. */
     public static final int LOG_TASKS = 1_000;
-    /** HTTP connections of a manager. */
+    /** Maximum number of HTTP connections per manager. */
     public static final int HTTP_CONNECTIONS = 2_000;
 
-    /** For a TLS handshake on the gRPC port. */
+    /** Timeout for a TLS handshake on the gRPC port. */
     public static final Duration HANDSHAKE = Duration.ofSeconds(5);
-    /** After so long without a call a gRPC connection is ended. */
+    /** A gRPC connection is closed after this long without a call. */
     public static final Duration UNUSED = Duration.ofMinutes(5);
-    /** A peer on the gRPC port that is silent for so long is asked whether it is there… */
+    /** A peer on the gRPC port is pinged after this long without traffic. */
     public static final Duration KEEPALIVE = Duration.ofSeconds(10);
-    /** …and has so long to answer. */
+    /** Timeout for the response to a keep-alive ping. */
     public static final Duration KEEPALIVE_ANSWER = Duration.ofSeconds(5);
 
     private Limits() {}

@@ -4,26 +4,26 @@ import com.google.protobuf.MessageLite;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lists in parts that fit into messages of 4 MiB, which is what gRPC's libraries take unless they are told otherwise. */
+/** Splits lists into chunks that fit into messages of 4 MiB, the default limit of gRPC libraries. */
 public final class MessageChunks {
 
-    /** Leaves room for one more element, which has at most 1 MiB, and for what is around the list. */
+    /** Leaves space for one more element, which is at most 1 MiB, and for the rest of the message. */
     public static final int MAX_BYTES = 2 << 20;
 
-    /** Tag and length of an element. */
+    /** Tag and length prefix of an element. */
     private static final int AROUND = 8;
 
     private MessageChunks() {}
 
-    /** What an element takes in a message. */
+    /** Returns the size of an element within a message. */
     public static int bytes(MessageLite element) {
         return element.getSerializedSize() + AROUND;
     }
 
     /**
-     * All elements in their order; at least one part, which may be empty.
+     * Splits the elements, in order, into at least one chunk, which may be empty.
      *
-     * @param mostElements of a part
+     * @param maxElements the maximum number per chunk
      */
     public static <M extends MessageLite> List<List<M>> of(List<M> all, int mostElements) {
         List<List<M>> parts = new ArrayList<>();

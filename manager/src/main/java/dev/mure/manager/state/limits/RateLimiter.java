@@ -5,7 +5,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** How many calls each of many callers may make: a {@link TokenBucket} for each, of which only so many are remembered. Thread-safe. */
+/**
+ * Limits the call rate per caller, with one {@link TokenBucket} for each of a bounded number of callers. Thread-safe.
+ */
 public final class RateLimiter {
 
     private final TokenBucket full;
@@ -14,11 +16,11 @@ public final class RateLimiter {
     private final Map<String, TokenBucket> buckets = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
-     * A rate.
+     * Creates a limiter.
      *
-     * @param atOnce calls that a caller may make at once
-     * @param perSecond calls that it may make for longer
-     * @param mostCallers who was not heard for the longest time is forgotten when there are more
+     * @param burst the number of calls that a caller may make in a burst
+     * @param perSecond the sustained rate
+     * @param maxCallers beyond this number, the least recently seen caller is evicted
      * @param nanoTime monotonic time in nanoseconds
      */
     public RateLimiter(int atOnce, int perSecond, int mostCallers, LongSupplier nanoTime) {
@@ -27,7 +29,7 @@ public final class RateLimiter {
         this.nanoTime = nanoTime;
     }
 
-    /** Whether a caller may make a call now; if so, it is counted. */
+    /** Returns true, and counts the call, if the caller may make a call now. */
     public synchronized boolean allows(String caller) {
         long now = nanoTime.getAsLong();
         TokenBucket before = buckets.getOrDefault(caller, full).at(now);
@@ -39,15 +41,15 @@ public final class RateLimiter {
         return allowed;
     }
 
-    /** Callers that are remembered. */
+    /** Returns the number of tracked callers. */
     synchronized int size() {
         return buckets.size();
     }
 
     /**
-     * So many calls at once, and then so many per second.
+     * An immutable token bucket that allows a burst, and then a sustained rate.
      *
-     * @param tokens calls that may be made at once now
+     * @param tokens the number of calls currently available
      */
     record TokenBucket(double tokens, int atOnce, int perSecond, long nanos) {
 

@@ -1,7 +1,8 @@
 /**
- * What callers can't exceed, in one place: sizes, counts, rates, times. The table in docs/developers/limits.md names each.
+ * All limits on callers, in one place: sizes, counts, rates and timeouts. The table in docs/developers/limits.md lists
+ * each one.
  *
- * <p>Neighbours: {@code api}, {@code http} and {@code dispatcher} enforce it.
+ * <p>Related packages: {@code api}, {@code http} and {@code dispatcher} enforce the limits.
  */
 @NullMarked
 package dev.mure.manager.state.limits;

@@ -18,14 +18,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A spec with what differs from task to task filled in, such as {@code --hostname web-{{.Task.Slot}}}. As with Docker the values of variables, the
- * host name and mounts can say it.
+ * Expands the per-task templates in a spec, such as {@code --hostname web-{{.Task.Slot}}}. As in Docker, templates are
+ * allowed in the values of environment variables, the host name and mounts.
  */
 public final class ExpandedSpec {
 
     private ExpandedSpec() {}
 
-    /** That of a task; an empty one if its service is gone. */
+    /** Returns a task's expanded spec; an empty spec if its service no longer exists. */
     public static TaskSpec of(ClusterState state, Task task) {
         TaskSpec spec = state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
@@ -34,7 +34,10 @@ public final class ExpandedSpec {
         return task.getGenericResourcesCount() == 0 ? filled : withResources(filled, task.getGenericResourcesList());
     }
 
-    /** As Docker tells tasks what they got: {@code DOCKER_RESOURCE_GPU=UUID1,UUID2}, or the number where they have no names. */
+    /**
+     * Adds the assigned generic resources to the environment, as Docker does: {@code DOCKER_RESOURCE_GPU=UUID1,UUID2},
+     * or the count for discrete resources.
+     */
     private static TaskSpec withResources(TaskSpec spec, List<GenericResource> resources) {
         Map<String, String> byKind = new TreeMap<>();
         for (GenericResource resource : resources) {
@@ -52,7 +55,7 @@ public final class ExpandedSpec {
         return full.build();
     }
 
-    /** A value of a spec as a task has it; as it was written if it can't be filled in. */
+    /** Expands one value of a spec for a task; returns it unchanged if the template cannot be expanded. */
     public static String value(ClusterState state, Task task, String text) {
         if (!TaskTemplate.isValue(text)) {
             return text;
@@ -74,7 +77,7 @@ public final class ExpandedSpec {
         return state.node(task.getNodeId()).map(Node::getDescription).orElseGet(NodeDescription::getDefaultInstance);
     }
 
-    /** What the templates of a task get for the host name of its node. */
+    /** Returns the value that a task's templates get for the node's host name. */
     public static String nodeHostname(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .filter(Revision::getHostnameIsNodeName)
@@ -84,10 +87,10 @@ public final class ExpandedSpec {
     }
 
     /**
-     * Whether the templates of a new revision get the node's name as its host name. Once they got that of its machine they go on to: what is
-     * called by it has data.
+     * True if a new revision's templates get the node's name as the host name. A service whose templates already got
+     * the host's own name keeps getting it, because data may be stored under that name.
      *
-     * @param before the revision that it follows
+     * @param previous the preceding revision
      */
     public static boolean hostnameIsNodeName(Optional<Revision> before, TaskSpec after) {
         return asksForHostname(after) && before.filter(revision -> asksForHostname(revision.getTask()))
@@ -100,7 +103,7 @@ public final class ExpandedSpec {
                         && value.contains(".Hostname"));
     }
 
-    /** Whether a secret or config of it is filled in for each task. */
+    /** True if any secret or config of the container is a template that is expanded per task. */
     public static boolean hasTemplateFiles(ContainerSpec container) {
         return container.getSecretsList().stream().anyMatch(secret -> !secret.getTemplateDriver().isEmpty())
                 || container.getConfigsList().stream().anyMatch(config -> !config.getTemplateDriver().isEmpty());

@@ -8,10 +8,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A version of a secret or config that a task's spec refers to. */
+/** A task spec's reference to one version of a secret or config. */
 public record FileReference(KindCase kind, String id, String name) {
 
-    /** All of a spec. */
+    /** Returns all references in a spec. */
     public static Stream<FileReference> in(TaskSpec task) {
         return Stream.concat(
                 task.getContainer().getSecretsList().stream()
@@ -22,28 +22,28 @@ public record FileReference(KindCase kind, String id, String name) {
                                 config.getConfigName())));
     }
 
-    /** The first of a spec that was removed. Without it no task of that spec can start any more. */
+    /** Returns the first reference in a spec whose object was removed. No task of that spec can start any more. */
     public static Optional<FileReference> missing(ClusterState state, TaskSpec task) {
         return in(task).filter(reference -> reference.in(state).isEmpty()).findFirst();
     }
 
-    /** What is meant; empty if it was removed. */
+    /** Returns the referenced object; empty if it was removed. */
     public Optional<NamedObject> in(ClusterState state) {
         return state.object(id).filter(object -> object.getKindCase() == kind);
     }
 
-    /** Whether some version of that name is meant. */
+    /** True if this refers to any version of the given secret or config. */
     public boolean isOf(KindCase otherKind, String otherName) {
         return kind == otherKind && name.equalsIgnoreCase(otherName);
     }
 
-    /** For people: {@code secret db-password}. */
+    /** Returns a human-readable form: {@code secret db-password}. */
     @Override
     public String toString() {
         return word(kind) + ' ' + name;
     }
 
-    /** What people call objects of that kind. */
+    /** Returns the human-readable name of a kind of object. */
     public static String word(KindCase kind) {
         return kind.name().toLowerCase(Locale.ROOT);
     }

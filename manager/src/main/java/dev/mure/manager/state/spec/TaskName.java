@@ -5,7 +5,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import java.util.Optional;
 
-/** The full name of a task and its container, as Docker forms it. */
+/** Builds the full name of a task and its container, in Docker's format. */
 public final class TaskName {
 
     private TaskName() {}

@@ -17,12 +17,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** The networks that tasks are in by their spec. */
+/** Determines the networks that tasks are attached to by their spec. */
 public final class TaskNetworks {
 
     private TaskNetworks() {}
 
-    /** Their ids in order; the engine's built-in networks have none. */
+    /** Returns the sorted ids of a spec's networks, excluding the engine's built-in networks, which have no id. */
     public static List<String> of(TaskSpec spec) {
         return spec.getNetworksCount() == 0
                 ? List.of()
@@ -34,17 +34,17 @@ public final class TaskNetworks {
                         .toList();
     }
 
-    /** Those of the revision that the task runs. */
+    /** Returns the networks of the revision that the task runs. */
     public static List<String> of(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(revision -> of(revision.getTask()))
                 .orElse(List.of());
     }
 
-    /** Those that a service is in: by its spec, and by its tasks that an update has not replaced yet. */
+    /** Returns a service's networks: those of its spec, and those of tasks that an update has not replaced yet. */
     public static SortedSet<String> of(ClusterState state, Service service) {
         SortedSet<String> networks = new TreeSet<>();
-        // Most services are in none, and some have thousands of tasks.
+        // Fast path: most services have no networks, and some have thousands of tasks.
         if (state.revisionsOf(service.getId()).stream().allMatch(kept -> kept.getTask().getNetworksCount() == 0)) {
             return networks;
         }
@@ -61,13 +61,13 @@ public final class TaskNetworks {
         return networks;
     }
 
-    /** The first of a spec that was removed. Without it no task of that spec can start any more. */
+    /** Returns the first network of a spec that was removed. No task of that spec can start any more. */
     public static Optional<String> missing(ClusterState state, TaskSpec spec) {
         return of(spec).stream().filter(id -> find(state, id).filter(found -> !found.getSuperseded()).isEmpty())
                 .findFirst();
     }
 
-    /** Names of those that have addresses of a machine's range. */
+    /** Returns the names of the networks whose subnets overlap an address range of a host. */
     public static List<String> overlapping(ClusterState state, MachineRange machine) {
         Optional<AddressRange> range = AddressRange.parse(machine.getSubnet());
         return state.objects(NamedObject.KindCase.NETWORK)
@@ -80,7 +80,7 @@ public final class TaskNetworks {
                 .toList();
     }
 
-    /** The network of that id. */
+    /** Returns the network with the given id. */
     public static Optional<NamedObject> find(ClusterState state, String id) {
         return state.object(id).filter(NamedObject::hasNetwork);
     }

@@ -11,30 +11,31 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The only way a {@link ClusterState} changes. Total and deterministic: equal states and equal batches give equal states on every
- * member, whatever the content of the batch.
+ * Applies transactions to a {@link ClusterState}; nothing else changes the state. Total and deterministic: equal states
+ * and equal batches give equal states on every member, whatever the batch contains.
  *
- * <p>A transaction is the result of a decision, never the decision: apply checks its preconditions (one that does not hold rejects
- * the whole transaction) and the guard of each mutation (one that does not hold skips that mutation), and copies values.
+ * <p>A transaction is the result of a decision, never the decision itself. Applying it only checks its preconditions (a
+ * violation rejects the whole transaction) and each mutation's guard (a violation skips that mutation), and copies
+ * values.
  */
 public final class Applier {
 
-    /** Format of the envelopes around entries of the log and records of snapshots. */
+    /** Format of the envelopes around log entries and snapshot records. */
     public static final int FORMAT = 1;
 
-    /** Request ids are kept this long, in state time. */
+    /** Retention of request ids, in state time. */
     public static final long REQUEST_RETENTION_MILLIS = 10 * 60 * 1000L;
 
-    /** Request ids kept at most. */
+    /** Maximum number of retained request ids. */
     public static final int MAX_REQUESTS = 10_000;
 
-    /** Events are kept this long, in state time. */
+    /** Retention of events, in state time. */
     public static final long EVENT_RETENTION_MILLIS = 24 * 60 * 60 * 1000L;
 
-    /** Events kept at most. */
+    /** Maximum number of retained events. */
     public static final int MAX_EVENTS = 10_000;
 
-    /** What a manager must know to keep events. */
+    /** The feature level that a manager needs to store events. */
     static final int EVENTS_SINCE_LEVEL = 7;
 
     private Applier() {}
@@ -42,8 +43,9 @@ public final class Applier {
     /**
      * Applies a log entry.
      *
-     * @param entryTerm the term that the log gave the entry; a batch proposed in another term is rejected whole
-     * @throws UnsupportedEntryException if the batch holds something that this build does not know; nothing was applied
+     * @param entryTerm the entry's term in the log; a batch that was proposed in another term is rejected entirely
+     * @throws UnsupportedEntryException if the batch contains something that this version does not support; nothing was
+     *     applied
      */
     public static ApplyResult apply(ClusterState state, Batch batch, long entryTerm) {
         requireKnown(batch);
@@ -59,8 +61,8 @@ public final class Applier {
     }
 
     /**
-     * Applies one transaction that is not in the log yet, as the leader does to work ahead of it. The same transactions in the same
-     * order give the same state as {@link #apply}.
+     * Applies one transaction that is not in the log yet, so that the leader can work ahead of the log. The same
+     * transactions in the same order give the same state as {@link #apply}.
      */
     public static ApplyResult applyAhead(ClusterState state, Transaction transaction) {
         return apply(state, Batch.newBuilder().addTransactions(transaction).build(), 0);
@@ -127,7 +129,7 @@ public final class Applier {
                         expected.getObjectCase() + " is at version " + found + ", expected " + expected.getVersion());
     }
 
-    /** Refuses what needs more than this build knows. */
+    /** Throws if the feature level is higher than this version supports. */
     static void requireKnown(String what, int featureLevel) {
         if (featureLevel > FeatureLevel.OWN) {
             throw new UnsupportedEntryException(what + " needs feature level " + featureLevel + ", this build has "
@@ -135,7 +137,7 @@ public final class Applier {
         }
     }
 
-    /** Kinds are checked ahead, so that a batch is never half applied when one is unknown. */
+    /** Checks the mutation kinds up front, so that a batch with an unknown kind is never partly applied. */
     private static void requireKnown(Batch batch) {
         requireKnown("the entry", batch.getFeatureLevel());
         for (Transaction transaction : batch.getTransactionsList()) {

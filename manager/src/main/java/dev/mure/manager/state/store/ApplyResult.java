@@ -6,8 +6,8 @@ import java.util.List;
  * The outcome of applying a batch.
  *
  * @param state the next state
- * @param delta what differs from the state before
- * @param results one for each transaction, in order
+ * @param delta the difference from the previous state
+ * @param results one per transaction, in order
  */
 public record ApplyResult(ClusterState state, StateDelta delta, List<TransactionResult> results) {
     public ApplyResult {

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
 /**
- * Everything the managers know, as one immutable value. A reader holds a reference and needs no lock; {@link Applier} makes the
- * next one. All iterations are in key order, so that every member sees the same order.
+ * The managers' entire replicated state, as one immutable value. Readers hold a reference and need no lock;
+ * {@link Applier} produces the next state. All iteration is in key order, so that it is the same on every member.
  */
 public final class ClusterState {
 
@@ -71,47 +71,47 @@ public final class ClusterState {
         this.levelCeiling = levelCeiling;
     }
 
-    /** The state before anything was applied: no cluster yet. */
+    /** Returns the initial state, which has no cluster yet. */
     public static ClusterState empty() {
         return EMPTY;
     }
 
-    /** The number of transactions applied: the state index that clients and agents see. */
+    /** Returns the number of applied transactions: the state index that clients and agents see. */
     public long index() {
         return index;
     }
 
-    /** The state clock of the last applied transaction, elapsed milliseconds since the cluster was made. */
+    /** Returns the state clock of the last applied transaction, in milliseconds since the cluster was created. */
     public long clockMillis() {
         return clockMillis;
     }
 
-    /** Wall time of the last applied transaction, for display only. */
+    /** Returns the wall time of the last applied transaction, for display only. */
     public Timestamp wallTime() {
         return wallTime;
     }
 
-    /** State index of the newest request id that was forgotten; 0 while none was. */
+    /** Returns the state index of the newest evicted request id; 0 if none was evicted. */
     public long requestHorizon() {
         return requests.horizon();
     }
 
-    /** Absent only before the cluster was initialised. */
+    /** Returns the cluster object; empty only before the cluster is initialized. */
     public Optional<Cluster> cluster() {
         return cluster;
     }
 
-    /** What entries of the log may hold: every manager knows it. */
+    /** Returns the cluster's feature level, which bounds what log entries may contain; every manager supports it. */
     public int featureLevel() {
         return cluster.map(known -> FeatureLevel.of(known.getFeatureLevel())).orElse(FeatureLevel.FIRST);
     }
 
-    /** Whether a decision may choose an optional feature of that level. */
+    /** True if a decision may use an optional feature of the given level. */
     public boolean mayUseLevel(int level) {
         return level <= levelCeiling;
     }
 
-    /** Returns this state for a decision that has to do without optional features above a level. */
+    /** Returns a copy of this state for a decision that must not use optional features above the given level. */
     public ClusterState withLevelCeiling(int level) {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
                 requests, objects, events, level);
@@ -125,7 +125,7 @@ public final class ClusterState {
         return Optional.ofNullable(nodes.get(id));
     }
 
-    /** All nodes, by id. */
+    /** Returns all nodes, ordered by id. */
     public Collection<Node> nodes() {
         return nodes.values();
     }
@@ -134,12 +134,12 @@ public final class ClusterState {
         return services.find(id);
     }
 
-    /** All services by id, those that are being removed included. */
+    /** Returns all services, ordered by id, including those being removed. */
     public Collection<Service> services() {
         return services.byId().values();
     }
 
-    /** The service of that name, ignoring case; never one that was removed. */
+    /** Returns the service with the given name, ignoring case; never a removed service. */
     public Optional<Service> serviceByName(String name) {
         return services.named(name);
     }
@@ -148,12 +148,12 @@ public final class ClusterState {
         return revisions.find(serviceId, number);
     }
 
-    /** The revision that the service's tasks should run. */
+    /** Returns the revision that the service's tasks should run. */
     public Optional<Revision> currentRevision(Service service) {
         return revision(service.getId(), service.getRevision());
     }
 
-    /** The kept revisions of a service, by number. */
+    /** Returns a service's retained revisions, ordered by number. */
     public Collection<Revision> revisionsOf(String serviceId) {
         return revisions.of(serviceId).values();
     }
@@ -162,7 +162,7 @@ public final class ClusterState {
         return Optional.ofNullable(rollouts.get(serviceId));
     }
 
-    /** The newest rollout of each service that has one, by service id. */
+    /** Returns the latest rollout of each service that has one, ordered by service id. */
     public Collection<Rollout> rollouts() {
         return rollouts.values();
     }
@@ -171,27 +171,30 @@ public final class ClusterState {
         return tasks.find(id);
     }
 
-    /** All tasks, by id. */
+    /** Returns all tasks, ordered by id. */
     public Collection<Task> tasks() {
         return tasks.byId().values();
     }
 
-    /** The tasks of a service, by slot, the oldest first. */
+    /** Returns a service's tasks, ordered by slot, then oldest first. */
     public List<Task> tasksOfService(String serviceId) {
         return tasks.ofService(serviceId);
     }
 
-    /** How many tasks a service has, old ones included. */
+    /** Returns the number of a service's tasks, including terminal ones. */
     public int countOfService(String serviceId) {
         return tasks.byService().get(serviceId).size();
     }
 
-    /** The tasks of one slot, the oldest first. */
+    /** Returns the tasks of one slot, oldest first. */
     public List<Task> tasksOfSlot(String serviceId, int slot) {
         return tasks.ofSlot(serviceId, slot);
     }
 
-    /** Whether a node of that id was removed for good: whatever its certificate says, nobody has to do with it any more. */
+    /**
+     * True if the node with this id was permanently removed. Such a node is denied all access, whatever its
+     * certificate.
+     */
     public boolean nodeRemoved(String id) {
         return !nodes.containsKey(id)
                 && cluster().stream()
@@ -200,8 +203,8 @@ public final class ClusterState {
     }
 
     /**
-     * Whether a key's certificate counts as a worker's, whatever it says. Once true it stays so as long as the certificate may be good,
-     * so a member that lags behind can go by it: what comes later never takes it back.
+     * True if a key's certificate counts as a worker's, whatever role it states. Once true, it stays true for as long
+     * as the certificate may be valid, so a lagging member can rely on it: later states never undo it.
      *
      * @param digest SHA-256 of the public key
      */
@@ -211,19 +214,19 @@ public final class ClusterState {
                 .anyMatch(revoked -> revoked.getKeyDigest().equals(digest));
     }
 
-    /** Whether a node's next certificate is a worker's. */
+    /** True if a node's next certificate will be a worker's. */
     public boolean isWorker(String nodeId) {
         return node(nodeId).map(node -> node.getEnrolment().getRole())
                 .filter(role -> role == CertificateRole.CERTIFICATE_ROLE_WORKER)
                 .isPresent();
     }
 
-    /** The tasks on a node, by id. */
+    /** Returns the tasks on a node, ordered by id. */
     public List<Task> tasksOnNode(String nodeId) {
         return tasks.onNode(nodeId);
     }
 
-    /** How many tasks are on a node, old ones included. */
+    /** Returns the number of tasks on a node, including terminal ones. */
     public int countOnNode(String nodeId) {
         return tasks.byNode().get(nodeId).size();
     }
@@ -232,27 +235,27 @@ public final class ClusterState {
         return !tasks.withoutNode().isEmpty();
     }
 
-    /** The tasks that have no node and are still wanted, by id. */
+    /** Returns the tasks that have no node and are still desired, ordered by id. */
     public List<Task> unassignedTasks() {
         return tasks.unassigned();
     }
 
-    /** The tasks that no node passes connections on to any more because they are to stop, and that have not ended, by id. */
+    /** Returns the tasks that have left the routes in order to stop, and have not terminated yet, ordered by id. */
     public List<Task> leavingTasks() {
         return tasks.leavingTasks();
     }
 
-    /** What the tasks on a node ask of it. */
+    /** Returns the resources that the tasks on a node require. */
     public NodeLoad loadOn(String nodeId) {
         return tasks.loads().on(nodeId);
     }
 
-    /** How many live tasks a service has, by the node they are on; nodes without any are not named. */
+    /** Returns the number of a service's live tasks per node; omits nodes that have none. */
     public SortedMap<String, Integer> liveTasksByNode(String serviceId) {
         return tasks.loads().liveOf(serviceId);
     }
 
-    /** What a task asks of its node; nothing if its revision is not known. */
+    /** Returns the resources that a task requires of its node; none if its revision is unknown. */
     public ResourceDemand demandOf(Task task) {
         return revisions.demand(task.getServiceId(), task.getRevision());
     }
@@ -261,44 +264,55 @@ public final class ClusterState {
         return objects.find(id);
     }
 
-    /** The object of that kind that has the name now. */
+    /** Returns the current, not superseded, object with the given kind and name. */
     public Optional<NamedObject> objectNamed(NamedObject.KindCase kind, String name) {
         return objects.named(kind, name);
     }
 
-    /** The named objects of all kinds, by id. */
+    /** Returns the named objects of all kinds, ordered by id. */
     public Collection<NamedObject> objects() {
         return objects.byId().values();
     }
 
-    /** All objects of a kind by id, those that are superseded included. */
+    /** Returns all objects of a kind, ordered by id, including superseded ones. */
     public List<NamedObject> objects(NamedObject.KindCase kind) {
         return objects.ofKind(kind).toList();
     }
 
-    /** Whether no named object differs. Mostly that is the same table, and costs one look. */
+    /**
+     * True if both states have equal named objects. Usually they share the table, and this is a single reference
+     * comparison.
+     */
     public boolean hasObjectsOf(ClusterState other) {
         return objects.equals(other.objects);
     }
 
-    /** Whether no node differs. Mostly that is the same table, and costs one look. */
+    /**
+     * True if both states have equal nodes. Usually they share the table, and this is a single reference comparison.
+     */
     public boolean hasNodesOf(ClusterState other) {
         return nodes.equals(other.nodes);
     }
 
-    /** Whether a service is untouched, with its revisions, its rollout and its tasks. Looks at no task, so it may say no in vain. */
+    /**
+     * True if a service, its revisions, its rollout and its tasks are the same in both states. Does not compare
+     * individual tasks, so false negatives are possible.
+     */
     public boolean hasServiceOf(ClusterState other, String serviceId) {
         return tasks.sharesService(other.tasks, serviceId) && service(serviceId).equals(other.service(serviceId))
                 && rollout(serviceId).equals(other.rollout(serviceId))
                 && List.copyOf(revisionsOf(serviceId)).equals(List.copyOf(other.revisionsOf(serviceId)));
     }
 
-    /** The kept events of each transaction after that state index that has any, by index. */
+    /** Returns the retained events after the given state index, grouped by the index of their transaction. */
     public SortedMap<Long, List<Event>> eventsAfter(long index) {
         return events.byIndex().tailMap(index, false);
     }
 
-    /** The managers that know no events. While there is one nobody keeps any: the others would have what it lacks. */
+    /**
+     * Returns the managers that do not support events. While there is one, no manager stores events, because their
+     * states would otherwise diverge.
+     */
     public List<Node> managersWithoutEvents() {
         return nodes.values().stream().filter(node -> node.hasManager() && !knowsEvents(node.getManager())).toList();
     }
@@ -307,12 +321,12 @@ public final class ClusterState {
         return FeatureLevel.of(manager.getFeatureLevel()) >= Applier.EVENTS_SINCE_LEVEL;
     }
 
-    /** The answer that a client's request got, while it is kept. */
+    /** Returns the stored response to a client's request, while it is retained. */
     public Optional<RequestRecord> request(String id) {
         return requests.find(id);
     }
 
-    /** The objects of a snapshot, kind by kind and in key order. */
+    /** Returns the records of a snapshot, grouped by kind and in key order. */
     public Stream<SnapshotRecord> records() {
         return Stream.of(
                 cluster.stream().map(
@@ -328,26 +342,26 @@ public final class ClusterState {
                 .map(SnapshotRecord.Builder::build);
     }
 
-    /** How many records {@link #records()} has. */
+    /** Returns the number of {@link #records()}. */
     public long recordCount() {
         return (cluster.isPresent() ? 1 : 0) + nodes.size() + services().size() + revisionCount() + rollouts.size()
                 + tasks().size() + requestCount() + objects.byId().size();
     }
 
-    /** How many revisions of all services are kept. */
+    /** Returns the number of retained revisions of all services. */
     public long revisionCount() {
         return revisions.count();
     }
 
-    /** How many answers to clients' requests are kept. */
+    /** Returns the number of retained responses to client requests. */
     public int requestCount() {
         return requests.byId().size();
     }
 
-    /** The header of a snapshot of this state; the caller adds Raft's position. */
+    /** Returns the header for a snapshot of this state; the caller adds the Raft position. */
     public SnapshotHeader.Builder snapshotHeader() {
         SnapshotHeader.Builder header = SnapshotHeader.newBuilder().setFormat(FIRST_FORMAT);
-        // The first builds look at nothing but the format. They may read it as long as they may read the log.
+        // The earliest versions check only the format. They may read the snapshot as long as they may read the log.
         if (featureLevel() > FeatureLevel.FIRST) {
             header.setFormat(FORMAT_WITH_LEVEL).setFeatureLevel(featureLevel());
         }
@@ -359,9 +373,9 @@ public final class ClusterState {
     }
 
     /**
-     * The state of a snapshot.
+     * Restores the state from a snapshot.
      *
-     * @throws UnsupportedEntryException if the snapshot was written by a newer build
+     * @throws UnsupportedEntryException if a newer version wrote the snapshot
      */
     public static ClusterState restore(SnapshotHeader header, Iterator<SnapshotRecord> records) {
         if (header.getFormat() != FIRST_FORMAT && header.getFormat() != FORMAT_WITH_LEVEL) {

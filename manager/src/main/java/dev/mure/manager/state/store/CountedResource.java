@@ -3,22 +3,22 @@ package dev.mure.manager.state.store;
 import java.util.Comparator;
 
 /**
- * Something of which a node has a whole number: GPUs, or places for the tasks of a service.
+ * A discrete resource of a node: a generic resource such as GPUs, or a service's allowance of replicas per node.
  *
- * @param name the kind of a generic resource, or {@code /} and the id of a service
- * @param perNode how many any node has; 0: as many as it declares
+ * @param name the kind of a generic resource, or {@code /} followed by a service id
+ * @param perNode the amount that every node has; 0 if each node declares its own amount
  */
 public record CountedResource(String name, long perNode) implements Comparable<CountedResource> {
 
     private static final Comparator<CountedResource> ORDER =
             Comparator.comparing(CountedResource::name).thenComparingLong(CountedResource::perNode);
 
-    /** A place on a node of which the service may have so many. */
+    /** Returns the resource that limits a service to {@code perNode} replicas on a node. */
     static CountedResource placeFor(String serviceId, long perNode) {
         return new CountedResource('/' + serviceId, perNode);
     }
 
-    /** Whether it is a place of a service. Else nodes declare it. */
+    /** True for a service's replica limit; false for a resource that nodes declare. */
     public boolean isPlace() {
         return perNode > 0;
     }

@@ -6,16 +6,16 @@ import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
 /**
- * What happened lately. A value: a change gives the next table.
+ * The recent events. Immutable: every change returns a new table.
  *
- * @param byIndex by the state index at which they happened, the oldest first
- * @param count of all
+ * @param byIndex the events by the state index of their transaction, oldest first
+ * @param count the total number of events
  */
 record EventTable(TreePMap<Long, List<Event>> byIndex, int count) {
 
     static final EventTable EMPTY = new EventTable(TreePMap.empty(), 0);
 
-    /** Those of a snapshot. */
+    /** Builds the table from a snapshot's events. */
     static EventTable of(List<Event> events) {
         EventTable table = EMPTY;
         for (int from = 0; from < events.size();) {
@@ -30,13 +30,14 @@ record EventTable(TreePMap<Long, List<Event>> byIndex, int count) {
         return table;
     }
 
-    /** With those of one more transaction. */
+    /** Returns a table with the events of one more transaction. */
     EventTable plus(long index, List<Event> events) {
         return new EventTable(byIndex.plus(index, events), count + events.size());
     }
 
     /**
-     * Without the oldest over a number, and without those of before a time. What happened at once goes at once.
+     * Returns a table without the oldest events beyond {@code maxCount}, and without events before a time. The events
+     * of one transaction are evicted together.
      *
      * @param sinceMillis in state time
      */

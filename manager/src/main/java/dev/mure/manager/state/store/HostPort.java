@@ -5,7 +5,7 @@ import dev.mure.v1.PortConfig;
 import java.util.Comparator;
 
 /**
- * A port of a node, which one task or service has for itself.
+ * A port on a node that one task or service holds exclusively.
  *
  * @param protocol TCP or UDP
  * @param number 1 to 65535
@@ -15,12 +15,12 @@ public record HostPort(PortConfig.Protocol protocol, int number) implements Comp
     private static final Comparator<HostPort> ORDER =
             Comparator.comparing(HostPort::protocol).thenComparingInt(HostPort::number);
 
-    /** Where a task's own node is to answer. */
+    /** Returns the port that is published on a task's own node. */
     public static HostPort of(PortConfig port) {
         return of(port.getProtocol(), port.getPublishedPort());
     }
 
-    /** Where every node is to answer. */
+    /** Returns the port that is published on every node. */
     public static HostPort of(IngressPort port) {
         return of(port.getProtocol(), port.getPublishedPort());
     }

@@ -15,7 +15,7 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * A persistent multimap from a key to an ordered set; keys without values are not kept.
+ * A persistent multimap from a key to an ordered set; keys without values are removed.
  *
  * @param <V> the values, in their natural order
  */
@@ -25,7 +25,7 @@ record MultimapIndex<V extends Comparable<V>>(TreePMap<String, TreePSet<V>> sets
         return new MultimapIndex<>(TreePMap.empty());
     }
 
-    /** Gathers values under their keys, in a fraction of the time that adding one after the other takes. */
+    /** Returns a collector that builds an index in bulk, much faster than adding the values one by one. */
     static <T, V extends Comparable<V>> Collector<T, ?, MultimapIndex<V>> toIndex(Function<T, String> key,
             Function<T, V> value) {
         Collector<V, ?, TreeSet<V>> sorted = toCollection(TreeSet::new);

@@ -43,13 +43,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Applies the mutations of one transaction to a draft; each says whether its guard let it through. */
+/**
+ * Applies the mutations of one transaction to a draft. Each handler returns false if its guard skipped the mutation.
+ */
 final class Mutations {
 
-    /** So many removed nodes are remembered in any case, the newest. */
+    /** Number of most recently removed nodes that are retained regardless of age. */
     static final int REMOVED_NODES_KEPT = 1_000;
 
-    /** Every removed node is remembered for 91 days: a certificate that it got just before is good for 90. */
+    /**
+     * Every removed node is retained for 91 days, because a certificate issued just before the removal is valid for 90.
+     */
     static final long REMOVAL_KEPT_MILLIS = 91L * 24 * 60 * 60 * 1000;
 
     private static final int DATA_KEY_BYTES = 32;
@@ -162,7 +166,7 @@ final class Mutations {
                 .map(Node::getSession)
                 .filter(session -> session.getId().equals(lose.getSessionId()) && session.getLostClockMillis() == 0)
                 .isPresent();
-        // 0 means held, so a loss in the very first millisecond counts as one later.
+        // 0 means that the session is active, so a loss in the very first millisecond is recorded as 1.
         long now = Math.max(1, draft.clockMillis());
         return held && changeNode(lose.getNodeId(), node -> node.getSessionBuilder()
                 .setLostClockMillis(now)
@@ -179,7 +183,8 @@ final class Mutations {
 
     private boolean setManagerRole(SetManagerRole set) {
         if (set.hasRole() && !ClusterState.knowsEvents(set.getRole())) {
-            // It passes over them, and whoever gets a snapshot of it lacks them: so nobody has them.
+            // This manager ignores events, and any member that receives its snapshot would lack them, so all members
+            // drop them.
             draft.forgetEvents();
         }
         return changeNode(set.getNodeId(), node -> {
@@ -187,7 +192,7 @@ final class Mutations {
                 node.setManager(set.getRole());
             } else {
                 node.clearManager();
-                // Its next certificate is a worker's, and to manage again it needs a manager's token.
+                // The node's next certificate is a worker's; to become a manager again it needs a manager join token.
                 if (node.hasEnrolment()) {
                     node.getEnrolmentBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_WORKER);
                 }
@@ -339,7 +344,7 @@ final class Mutations {
                 && draft.node(task.getNodeId()).filter(node -> TaskStates.reached(task, node)).isPresent();
     }
 
-    /** An explicit delay also serves proxies that use host ports. Specs have one only from feature level 10 on. */
+    /** An explicit delay also serves proxies that use host ports. Specs can have one only from feature level 10. */
     private boolean hasShutdownDelay(TaskOrBuilder task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
@@ -348,7 +353,7 @@ final class Mutations {
                         .isPresent();
     }
 
-    /** The tasks whose agents may be told more now count as changed, and the cluster does not. */
+    /** Marks as changed the tasks whose stops may now be released, rather than the cluster. */
     private boolean settleRoutes(SettledRoutes settled) {
         Optional<Cluster> cluster = draft.cluster()
                 .filter(present -> Long.compareUnsigned(present.getSettledRoutes().getIndex(),
@@ -378,7 +383,10 @@ final class Mutations {
                 task -> task.setStatus(observed(task.getStatus(), observe.getStatus())));
     }
 
-    /** What is known of the container stays known, and so does the moment the task began to run. */
+    /**
+     * Merges a reported status into the current one, preserving the container details and the time at which the task
+     * started running.
+     */
     private TaskStatus observed(TaskStatus known, TaskStatus seen) {
         TaskStatus.Builder next = seen.toBuilder().setRunningClockMillis(known.getRunningClockMillis());
         if (!seen.hasContainer() && known.hasContainer()) {

@@ -7,8 +7,9 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * What the tasks on a node that have not ended ask of it, those told to stop included: they hold ports and memory to their end.
- * Tasks of one slot are counted each for itself; where they follow one another they never need the sum, see {@link #sharedSlots}.
+ * The resources required by a node's non-terminal tasks, including those asked to stop, which hold their ports and
+ * memory until they exit. Each task of a slot is counted separately, although tasks that run one after the other never
+ * need the sum; see {@link #sharedSlots}.
  */
 public final class NodeLoad {
 
@@ -31,37 +32,37 @@ public final class NodeLoad {
         this.sharedSlots = sharedSlots;
     }
 
-    /** How many tasks there are wanted and have not ended. */
+    /** Returns the number of tasks on the node that are desired and not terminal. */
     public int live() {
         return live;
     }
 
-    /** Reserved billionths of a CPU. */
+    /** Returns the reserved CPU, in billionths of a CPU. */
     public long nanoCpus() {
         return nanoCpus;
     }
 
-    /** Reserved memory. */
+    /** Returns the reserved memory. */
     public long memoryBytes() {
         return memoryBytes;
     }
 
-    /** How many tasks hold the port, or wait for each other to hold it. */
+    /** Returns the number of tasks that hold the port, or wait to take it over from one another. */
     public int holders(HostPort port) {
         return holders.getOrDefault(port, 0);
     }
 
-    /** The ports that are held. */
+    /** Returns the ports that are held. */
     public SortedSet<HostPort> ports() {
         return holders.keySet();
     }
 
-    /** How many of it tasks have, or wait for each other to have. */
+    /** Returns the amount of a resource that tasks hold, or wait to take over from one another. */
     public long counted(CountedResource what) {
         return counted.getOrDefault(what, 0L);
     }
 
-    /** The slots with more than one task here that has not ended. */
+    /** Returns the slots that have more than one non-terminal task on this node. */
     public SortedSet<SharedSlot> sharedSlots() {
         return sharedSlots;
     }

@@ -6,12 +6,15 @@ import java.util.SortedMap;
 import java.util.function.UnaryOperator;
 import org.pcollections.TreePMap;
 
-/** The loads of all nodes, and how many live tasks each service has on each of them; changed as tasks come, end and go. */
+/**
+ * The load of every node, and the number of live tasks per service and node. Updated incrementally as tasks are
+ * created, terminate and are removed.
+ */
 record NodeLoads(TreePMap<String, NodeLoad> byNode, TreePMap<String, TreePMap<String, Integer>> liveByService) {
 
     static final NodeLoads EMPTY = new NodeLoads(TreePMap.empty(), TreePMap.empty());
 
-    /** Whether the two, one before and one after a change, weigh the same, as they do after most changes. */
+    /** True if two versions of a task contribute the same load, as they do after most changes. */
     static boolean weighSame(Task before, Task after) {
         return weighs(before) == weighs(after) && TaskStates.live(before) == TaskStates.live(after)
                 && before.getNodeId().equals(after.getNodeId())
@@ -20,7 +23,10 @@ record NodeLoads(TreePMap<String, NodeLoad> byNode, TreePMap<String, TreePMap<St
                 && before.getRevision() == after.getRevision();
     }
 
-    /** Whether a task counts at all. Of one that no manager knew nobody can say what it asks for. */
+    /**
+     * True if a task counts toward its node's load. The demand of a task that no manager had a record of is unknown, so
+     * such a task does not count.
+     */
     static boolean weighs(Task task) {
         return TaskStates.occupies(task) && !task.getServiceId().isEmpty();
     }
@@ -34,9 +40,9 @@ record NodeLoads(TreePMap<String, NodeLoad> byNode, TreePMap<String, TreePMap<St
     }
 
     /**
-     * With one more task that weighs.
+     * Returns the loads with one more counted task.
      *
-     * @param siblings how many other tasks of its slot weigh on its node
+     * @param siblings the number of other counted tasks of its slot on its node
      */
     NodeLoads plus(Task task, ResourceDemand demand, int siblings) {
         NodeLoads next = change(task.getNodeId(), load -> load.plus(demand));
@@ -46,7 +52,7 @@ record NodeLoads(TreePMap<String, NodeLoad> byNode, TreePMap<String, TreePMap<St
         return TaskStates.live(task) ? next.countLive(task, 1) : next;
     }
 
-    /** Without a task that was added before; takes the same as {@link #plus}. */
+    /** Returns the loads without a task that was added earlier; takes the same arguments as {@link #plus}. */
     NodeLoads minus(Task task, ResourceDemand demand, int siblings) {
         NodeLoads next = change(task.getNodeId(), load -> load.minus(demand));
         if (siblings == 1) {
@@ -55,7 +61,7 @@ record NodeLoads(TreePMap<String, NodeLoad> byNode, TreePMap<String, TreePMap<St
         return TaskStates.live(task) ? next.countLive(task, -1) : next;
     }
 
-    /** With a task that asks for something else than before. */
+    /** Returns the loads after a task's demand has changed. */
     NodeLoads exchange(Task task, ResourceDemand before, ResourceDemand after) {
         return change(task.getNodeId(), load -> load.minus(before).plus(after));
     }

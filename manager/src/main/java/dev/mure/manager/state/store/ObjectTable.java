@@ -8,15 +8,15 @@ import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
 /**
- * The objects of all kinds that are found by their name. A value: a change gives the next table.
+ * The named objects of all kinds. Immutable: every change returns a new table.
  *
- * @param idsByName those that are not superseded
+ * @param idsByName indexes only objects that are not superseded
  */
 record ObjectTable(TreePMap<String, NamedObject> byId, TreePMap<NameKey, String> idsByName) {
 
     static final ObjectTable EMPTY = new ObjectTable(TreePMap.empty(), TreePMap.empty());
 
-    /** Container engines tell the names of volumes apart by their case. */
+    /** Names are case-insensitive, except for volumes, whose names are case-sensitive in container engines. */
     record NameKey(KindCase kind, String name) implements Comparable<NameKey> {
 
         static NameKey of(KindCase kind, String name) {
@@ -34,7 +34,7 @@ record ObjectTable(TreePMap<String, NamedObject> byId, TreePMap<NameKey, String>
         return Optional.ofNullable(byId.get(id));
     }
 
-    /** Never one that is superseded. */
+    /** Never returns a superseded object. */
     Optional<NamedObject> named(KindCase kind, String name) {
         return Optional.ofNullable(idsByName.get(NameKey.of(kind, name))).flatMap(this::find);
     }
@@ -43,7 +43,7 @@ record ObjectTable(TreePMap<String, NamedObject> byId, TreePMap<NameKey, String>
         return byId.values().stream().filter(object -> object.getKindCase() == kind);
     }
 
-    /** With a new one, or the next version of one that is there. */
+    /** Returns a table with the object added or replaced. */
     ObjectTable plus(NamedObject object) {
         TreePMap<NameKey, String> names = namesWithout(object.getId());
         return new ObjectTable(byId.plus(object.getId(), object), object.getSuperseded()

@@ -5,14 +5,13 @@ import java.util.Optional;
 import org.pcollections.TreePMap;
 
 /**
- * What clients' requests were answered, for as long as that is kept. A value: a change gives the next table.
+ * The retained responses to client requests, for deduplicating retries. Immutable: every change returns a new table.
  *
- * @param byIndex by the state index at which they were applied, the oldest first
- * @param horizon state index of the newest that was forgotten; 0 while none was
+ * @param byIndex by the state index at which each request was applied, oldest first
+ * @param horizon the state index of the newest evicted request; 0 if none was evicted
  */
 record RequestTable(TreePMap<String, RequestRecord> byId, TreePMap<Long, RequestRecord> byIndex, long horizon) {
 
-    /** An empty one. */
     static RequestTable after(long horizon) {
         return new RequestTable(TreePMap.empty(), TreePMap.empty(), horizon);
     }
@@ -27,7 +26,7 @@ record RequestTable(TreePMap<String, RequestRecord> byId, TreePMap<Long, Request
     }
 
     /**
-     * Without the oldest over a number, and without those of before a time.
+     * Returns a table without the oldest requests beyond {@code maxCount}, and without requests before a time.
      *
      * @param sinceMillis in state time
      */

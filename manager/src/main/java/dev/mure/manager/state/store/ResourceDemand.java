@@ -12,15 +12,14 @@ import java.util.TreeSet;
 import java.util.function.LongBinaryOperator;
 
 /**
- * What a task asks of its node for itself alone: its reservations and its ports.
+ * The resources that a task requires exclusively on its node: its reservations and its ports.
  *
  * @param nanoCpus billionths of a CPU
- * @param ports those with a number of their own; one that the runtime chooses never collides
- * @param counted how many of what
+ * @param ports only ports with a fixed number, because a port that the runtime chooses never collides
+ * @param counted the amount of each discrete resource
  */
 public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort> ports, SortedMap<CountedResource, Long> counted) {
 
-    /** Nothing. */
     public static final ResourceDemand NONE = new ResourceDemand(0, 0, Collections.emptySortedSet(), Collections.emptySortedMap());
 
     public ResourceDemand {
@@ -28,7 +27,7 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
         counted = Collections.unmodifiableSortedMap(counted);
     }
 
-    /** That of a task of a service. */
+    /** Returns the demand of one task of a service. */
     public static ResourceDemand of(String serviceId, TaskSpec spec) {
         ResourceAmounts reserved = spec.getResources().getReservations();
         SortedSet<HostPort> ports = Collections.emptySortedSet();
@@ -67,13 +66,13 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
         return counted;
     }
 
-    /** What is needed for both at once. */
+    /** Returns the demand of running both concurrently. */
     public ResourceDemand plus(ResourceDemand other) {
         return new ResourceDemand(nanoCpus + other.nanoCpus, memoryBytes + other.memoryBytes, either(other),
                 merged(other, Long::sum));
     }
 
-    /** What is left of it without another that is part of it. */
+    /** Returns this demand without another that is part of it. */
     public ResourceDemand minus(ResourceDemand part) {
         SortedSet<HostPort> rest = new TreeSet<>(ports);
         rest.removeAll(part.ports);
@@ -81,7 +80,7 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
                 merged(part, (all, some) -> all - some));
     }
 
-    /** What is needed for the one and then the other, never both at once. */
+    /** Returns the demand of running one after the other, never concurrently. */
     public ResourceDemand max(ResourceDemand other) {
         return new ResourceDemand(Math.max(nanoCpus, other.nanoCpus), Math.max(memoryBytes, other.memoryBytes), either(other),
                 merged(other, Math::max));

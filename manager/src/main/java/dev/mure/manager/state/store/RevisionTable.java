@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
-/** The kept revisions of each service, by number. A value: a change gives the next table. */
+/** The retained revisions of each service, by number. Immutable: every change returns a new table. */
 record RevisionTable(TreePMap<String, TreePMap<Long, Revision>> byService) {
 
     static final RevisionTable EMPTY = new RevisionTable(TreePMap.empty());
@@ -27,13 +27,13 @@ record RevisionTable(TreePMap<String, TreePMap<Long, Revision>> byService) {
         return byService.values().stream().mapToLong(TreePMap::size).sum();
     }
 
-    /** What a task of that revision asks of its node; nothing if the revision is not known. */
+    /** Returns the resources that a task of the revision requires; none if the revision is unknown. */
     ResourceDemand demand(String serviceId, long number) {
         return find(serviceId, number).map(Revision::getTask)
                 .map(task -> ResourceDemand.of(serviceId, task)).orElse(ResourceDemand.NONE);
     }
 
-    /** With a new one, or the next version of one that is there. */
+    /** Returns a table with the revision added or replaced. */
     RevisionTable plus(Revision revision) {
         String serviceId = revision.getServiceId();
         return new RevisionTable(byService.plus(serviceId, of(serviceId).plus(revision.getNumber(), revision)));

@@ -6,9 +6,9 @@ import java.util.Optional;
 import org.pcollections.TreePMap;
 
 /**
- * All services, those that are being removed included, with what finds them by name. A value: a change gives the next table.
+ * All services, including those being removed, with an index by name. Immutable: every change returns a new table.
  *
- * @param idsByName by the name in lower case; a service that is being removed has none
+ * @param idsByName keyed by lower-case name; excludes services that are being removed
  */
 record ServiceTable(TreePMap<String, Service> byId, TreePMap<String, String> idsByName) {
 
@@ -18,12 +18,12 @@ record ServiceTable(TreePMap<String, Service> byId, TreePMap<String, String> ids
         return Optional.ofNullable(byId.get(id));
     }
 
-    /** Ignoring case; never one that was removed. */
+    /** Ignores case; never returns a removed service. */
     Optional<Service> named(String name) {
         return Optional.ofNullable(idsByName.get(nameKey(name))).flatMap(this::find);
     }
 
-    /** With a new one, or the next version of one that is there. */
+    /** Returns a table with the service added or replaced. */
     ServiceTable plus(Service service) {
         TreePMap<String, String> names = namesWithout(service.getId());
         return new ServiceTable(byId.plus(service.getId(), service),
@@ -34,7 +34,9 @@ record ServiceTable(TreePMap<String, Service> byId, TreePMap<String, String> ids
         return new ServiceTable(byId.minus(id), namesWithout(id));
     }
 
-    /** A removed service may have lost its name to a younger one already: only its own entry goes. */
+    /**
+     * Removes only the service's own entry, because a newer service may already have taken the name of a removed one.
+     */
     private TreePMap<String, String> namesWithout(String id) {
         return find(id)
                 .map(present -> nameKey(present.getName()))

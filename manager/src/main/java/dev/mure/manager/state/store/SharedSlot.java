@@ -2,7 +2,7 @@ package dev.mure.manager.state.store;
 
 import java.util.Comparator;
 
-/** A slot of which several tasks are on one node. */
+/** A slot that has several tasks on the same node. */
 public record SharedSlot(String serviceId, int slot) implements Comparable<SharedSlot> {
 
     private static final Comparator<SharedSlot> ORDER =

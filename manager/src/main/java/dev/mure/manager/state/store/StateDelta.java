@@ -7,16 +7,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Which objects differ between two states: an invitation to look again, not a record of what happened.
+ * Identifies the objects that differ between two states. It is a trigger to re-read them, not a record of what
+ * happened.
  *
- * @param restored the state was replaced as a whole; everything may differ and the sets say nothing
- * @param cluster the cluster object changed
- * @param nodes ids of the nodes that were put, changed or removed
- * @param services ids of the services of which the object itself, a revision, the rollout or any task changed
- * @param tasks ids of the tasks that were made or changed and still exist
- * @param objects ids of the named objects that were put or removed
- * @param forgotten tasks that were removed, with the node they were on (empty if they had none)
- * @param events something happened that users may want to know
+ * @param restored true if the whole state was replaced; anything may then differ, and the sets are meaningless
+ * @param cluster true if the cluster object changed
+ * @param nodes the ids of the nodes that were added, changed or removed
+ * @param services the ids of the services whose object, revisions, rollout or tasks changed
+ * @param tasks the ids of the tasks that were created or changed and still exist
+ * @param objects the ids of the named objects that were added, changed or removed
+ * @param removedTasks maps the id of each removed task to its node's id, which is empty if it had no node
+ * @param events true if there are new user-visible events
  */
 public record StateDelta(boolean restored, boolean cluster, SortedSet<String> nodes, SortedSet<String> services,
         SortedSet<String> tasks, SortedSet<String> objects, SortedMap<String, String> forgotten, boolean events) {
@@ -41,7 +42,7 @@ public record StateDelta(boolean restored, boolean cluster, SortedSet<String> no
                 && forgotten.isEmpty() && !events;
     }
 
-    /** What changed over this delta and the one that follows it. */
+    /** Returns the union of this delta and the one that follows it. */
     public StateDelta merge(StateDelta next) {
         if (restored || next.restored) {
             return RESTORED;

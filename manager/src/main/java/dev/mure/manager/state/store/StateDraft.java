@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import org.pcollections.TreePMap;
 
-/** The next state while it is made: the same tables, each replaced as a whole, and what changed. Used by one thread. */
+/**
+ * A mutable builder for the next state. Holds the same immutable tables, replaces them on every change, and records the
+ * delta. Not thread-safe.
+ */
 final class StateDraft {
 
     private long index;
@@ -34,7 +37,7 @@ final class StateDraft {
     private final int levelCeiling;
     private final StateDelta.Builder delta = new StateDelta.Builder();
 
-    /** Begins with what a state holds. */
+    /** Creates a draft based on a state. */
     StateDraft(ClusterState base) {
         index = base.index();
         clockMillis = base.clockMillis();
@@ -51,7 +54,7 @@ final class StateDraft {
         levelCeiling = base.levelCeiling();
     }
 
-    /** Begins with what the header of a snapshot says, and without any object. */
+    /** Creates a draft from a snapshot header, without any objects. */
     StateDraft(SnapshotHeader header) {
         this(ClusterState.empty());
         index = header.getSequence();
@@ -60,21 +63,21 @@ final class StateDraft {
         requests = RequestTable.after(header.getRequestHorizon());
     }
 
-    /** The state as it is now. */
+    /** Returns the draft's current state. */
     ClusterState build() {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
                 requests, objects, events, levelCeiling);
     }
 
-    /** What changed since the draft was begun. */
+    /** Returns the changes since the draft was created. */
     StateDelta delta() {
         return delta.build();
     }
 
     /**
-     * Begins the next transaction.
+     * Starts the next transaction.
      *
-     * @param proposedClockMillis its state time, unless the clock is further already
+     * @param proposedClockMillis the transaction's state time, unless the clock is already later
      */
     void advance(long proposedClockMillis, Timestamp proposedWallTime) {
         index++;
@@ -131,7 +134,10 @@ final class StateDraft {
         delta.cluster();
     }
 
-    /** The cluster with other settled routes: a change for the tasks that wait for them, not for everything. */
+    /**
+     * Updates the cluster's settled routes. The delta lists the tasks that wait for them rather than the cluster, which
+     * would affect everything.
+     */
     void settleRoutes(Cluster value) {
         cluster = Optional.of(value);
         tasks.leavingTasks().forEach(task -> delta.task(task.getId(), task.getServiceId()));
@@ -165,7 +171,7 @@ final class StateDraft {
         replaceRevisions(revisions.minus(serviceId, number), serviceId, number);
     }
 
-    /** A revision asks for the same all its life, so the tasks weigh the same; but the loads hold whatever is applied. */
+    /** A revision's demand never changes in practice, but the node loads must stay correct whatever is applied. */
     private void replaceRevisions(RevisionTable next, String serviceId, long changed) {
         ResourceDemand before = revisions.demand(serviceId, changed);
         ResourceDemand after = next.demand(serviceId, changed);
@@ -186,18 +192,18 @@ final class StateDraft {
         delta.service(serviceId);
     }
 
-    /** One that is not there yet. */
+    /** Adds a task that does not exist yet. */
     void addTask(Task task) {
         tasks = tasks.plus(task, this::demandOf);
         delta.task(task.getId(), task.getServiceId());
     }
 
-    /** All tasks of a snapshot at once. None is there yet, but their revisions are. */
+    /** Adds all tasks of a snapshot in bulk. The draft must have no tasks yet, but must have their revisions. */
     void addTasks(Collection<Task> all) {
         tasks = TaskTable.of(all, this::demandOf);
     }
 
-    /** The next version of one that is there: same id, service, slot and creation. */
+    /** Replaces an existing task with its next version, which has the same id, service, slot and creation version. */
     void changeTask(Task before, Task after) {
         tasks = tasks.exchange(before, after, this::demandOf);
         delta.task(after.getId(), after.getServiceId());
@@ -230,7 +236,7 @@ final class StateDraft {
         delta.object(id);
     }
 
-    /** Adds what the transaction means to users, and forgets the oldest over the number or older than the age (state time). */
+    /** Adds the transaction's events, and evicts the oldest beyond the maximum count or age (in state time). */
     void addEvents(List<Event> caused, int most, long maxAgeMillis) {
         List<Event> stamped = caused.stream()
                 .map(event -> event.toBuilder().setIndex(index).setClockMillis(clockMillis).setAt(wallTime).build())
@@ -251,7 +257,7 @@ final class StateDraft {
         requests = requests.plus(request);
     }
 
-    /** Forgets the oldest request ids over the number or older than the age (state time). */
+    /** Evicts the oldest request ids beyond the maximum count or age (in state time). */
     void expireRequests(int most, long maxAgeMillis) {
         requests = requests.newest(most, clockMillis - maxAgeMillis);
     }

@@ -3,10 +3,10 @@ package dev.mure.manager.state.store;
 import dev.mure.v1.Task;
 
 /**
- * Where a task stands among its service's tasks: by slot, then by age, the oldest first. It carries the task itself, for those who
- * read all tasks of a service.
+ * Orders a service's tasks by slot, then by age, oldest first. Carries the task itself, for callers that read all tasks
+ * of a service.
  *
- * @param task as it is now; has no part in the order
+ * @param task the current version of the task; not part of the order
  */
 record TaskOrderKey(int slot, long createdVersion, String taskId, Task task) implements Comparable<TaskOrderKey> {
 
@@ -14,12 +14,12 @@ record TaskOrderKey(int slot, long createdVersion, String taskId, Task task) imp
         return new TaskOrderKey(task.getSlot(), task.getMeta().getCreatedVersion(), task.getId(), task);
     }
 
-    /** Lies before every task of the slot. */
+    /** Returns a key that sorts before every task of the slot. */
     static TaskOrderKey before(int slot) {
         return new TaskOrderKey(slot, Long.MIN_VALUE, "", Task.getDefaultInstance());
     }
 
-    /** Lies behind every task of the slot. */
+    /** Returns a key that sorts after every task of the slot. */
     static TaskOrderKey after(int slot) {
         return new TaskOrderKey(slot, Long.MAX_VALUE, "", Task.getDefaultInstance());
     }

@@ -8,32 +8,38 @@ import dev.mure.v1.TaskOrBuilder;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 
-/** Questions about where a task stands on the one-way scale of {@link TaskState}. */
+/** Predicates on a task's position in the monotonic order of {@link TaskState}. */
 public final class TaskStates {
 
     private TaskStates() {}
 
-    /** Whether a task observed in this state will never run again. */
+    /** True if a task in this observed state will never run again. */
     public static boolean ended(TaskState observed) {
         return observed.getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
     }
 
-    /** Whether the task was observed to have ended. */
+    /** True if the task's observed state is terminal. */
     public static boolean ended(Task task) {
         return ended(task.getStatus().getState());
     }
 
-    /** Whether the task is observed to run, whatever is desired of it. */
+    /** True if the task's observed state is RUNNING, whatever its desired state. */
     public static boolean running(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
     }
 
-    /** Whether the task is wanted: prepared or running, not to be stopped or removed. It may have ended nevertheless. */
+    /**
+     * True if the task's desired state is at most RUNNING: it is to be prepared or run, not stopped or removed. It may
+     * have terminated nevertheless.
+     */
     public static boolean wanted(Task task) {
         return task.getDesired().getState().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE;
     }
 
-    /** Whether what an agent sees of a task changes what is known of it: tasks never go back, and what has ended says nothing more. */
+    /**
+     * True if a status reported by an agent changes the current one. States never move backwards, and a task that stays
+     * in a terminal state is not updated.
+     */
     public static boolean isNews(TaskStatus known, TaskStatus seen) {
         if (known.getState() == seen.getState()) {
             return !ended(known.getState())
@@ -44,26 +50,30 @@ public final class TaskStates {
         return before(known.getState(), seen.getState());
     }
 
-    /** Whether the task takes up room on a node: it has one and has not ended, whatever is desired of it. */
+    /** True if the task uses capacity on a node: it is assigned and not terminal, whatever its desired state. */
     public static boolean occupies(Task task) {
         return !task.getNodeId().isEmpty() && !ended(task);
     }
 
-    /** Whether the task takes up room on a node and is to go on doing so. */
+    /** True if the task uses capacity on a node and is still desired. */
     public static boolean live(Task task) {
         return occupies(task) && wanted(task);
     }
 
-    /** Whether anybody may connect to the task: every node answers for its service, or it has addresses in networks. */
+    /**
+     * True if clients can address the task: its service publishes ports on every node, or the task has network
+     * addresses.
+     */
     public static boolean called(TaskOrBuilder task, Service service) {
         return service.getEndpoint().getPortsCount() > 0 || task.getAddressesCount() > 0;
     }
 
     /**
-     * Whether nodes may pass connections on to the task, if anybody may connect to it. They stop doing so when they hear that its node is
-     * down, which takes them as long as anything else.
+     * True if nodes may proxy connections to the task, provided that it is addressable. The state of the task's node is
+     * ignored: other nodes stop proxying only when they learn that it is down, which takes as long as any other route
+     * update.
      *
-     * @param node the task's
+     * @param node the task's node
      */
     public static boolean reached(TaskOrBuilder task, Node node) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
@@ -71,17 +81,17 @@ public final class TaskStates {
                 && !node.getDescription().getTrafficAddress().isEmpty();
     }
 
-    /** Whether a node passes connections on, to its own tasks and to those of others. */
+    /** True if a node proxies connections, to local and remote tasks. */
     public static boolean passesOn(Node node) {
         return node.getState() == NodeState.NODE_STATE_READY && !node.getDescription().getTrafficAddress().isEmpty();
     }
 
-    /** Whether the task was taken out of the routes because it is to stop, and has not ended yet. */
+    /** True if the task has left the routes in order to stop, and has not terminated yet. */
     static boolean leaving(Task task) {
         return task.hasLeaving() && !ended(task);
     }
 
-    /** Whether {@code a} lies behind {@code b} on the scale. */
+    /** True if {@code a} comes before {@code b} in the order of states. */
     public static boolean before(TaskState a, TaskState b) {
         return a.getNumber() < b.getNumber();
     }

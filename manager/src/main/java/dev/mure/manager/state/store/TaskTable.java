@@ -18,11 +18,12 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * All tasks, with what finds them by service and by node, and what they weigh there. A value: a change gives the next table. Changes
- * are told what a task asks of its node, since that is written in its revision.
+ * All tasks, with indexes by service and by node, and the resulting node loads. Immutable: every change returns a new
+ * table. Changes take a function that returns a task's resource demand, because the demand is stored in the task's
+ * revision.
  *
- * @param withoutNode ids of those that have no node and are still wanted
- * @param leaving ids of those that left the routes and have not ended
+ * @param withoutNode the ids of the tasks that have no node and are still desired
+ * @param leaving the ids of the tasks that have left the routes and not terminated
  */
 record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byService, MultimapIndex<String> byNode,
         TreePSet<String> withoutNode, TreePSet<String> leaving, NodeLoads loads) {
@@ -30,7 +31,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
     static final TaskTable EMPTY = new TaskTable(TreePMap.empty(), MultimapIndex.empty(), MultimapIndex.empty(), TreePSet.empty(),
             TreePSet.empty(), NodeLoads.EMPTY);
 
-    /** With all tasks at once, in a fraction of the time that one after the other take. */
+    /** Builds a table in bulk, much faster than adding the tasks one by one. */
     static TaskTable of(Collection<Task> tasks, Function<Task, ResourceDemand> demands) {
         NavigableMap<String, Task> byId = new TreeMap<>();
         tasks.forEach(task -> byId.put(task.getId(), task));
@@ -54,45 +55,51 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         return Optional.ofNullable(byId.get(id));
     }
 
-    /** By slot, the oldest first. */
+    /** Returns a service's tasks, ordered by slot, then oldest first. */
     List<Task> ofService(String serviceId) {
         return tasksAt(byService.get(serviceId));
     }
 
-    /** The oldest first. */
+    /** Returns a slot's tasks, oldest first. */
     List<Task> ofSlot(String serviceId, int slot) {
         return tasksAt(slot(serviceId, slot));
     }
 
-    /** Whether no task of the service was touched between the two: each change makes another set of its tasks. */
+    /**
+     * True if no task of the service changed between the two tables. Compares references, because every change creates
+     * a new set of the service's tasks.
+     */
     @SuppressWarnings("ReferenceEquality")
     boolean sharesService(TaskTable other, String serviceId) {
         return byService.sets().get(serviceId) == other.byService.sets().get(serviceId);
     }
 
-    /** By id. */
+    /** Returns a node's tasks, ordered by id. */
     List<Task> onNode(String nodeId) {
         return existing(byNode.get(nodeId));
     }
 
-    /** Those that have no node and are still wanted, by id. */
+    /** Returns the tasks that have no node and are still desired, ordered by id. */
     List<Task> unassigned() {
         return existing(withoutNode);
     }
 
-    /** Those that left the routes and have not ended, by id. */
+    /** Returns the tasks that have left the routes and not terminated, ordered by id. */
     List<Task> leavingTasks() {
         return existing(leaving);
     }
 
-    /** With one that is not there yet. */
+    /** Returns a table with a task that does not exist yet. */
     TaskTable plus(Task task, Function<Task, ResourceDemand> demands) {
         return with(byId.plus(task.getId(), task), byService.plus(task.getServiceId(), TaskOrderKey.of(task)))
                 .placed(task)
                 .loaded(task, demands);
     }
 
-    /** With the next version of one that is there: same id, service, slot and creation. */
+    /**
+     * Returns a table with a task replaced by its next version, which has the same id, service, slot and creation
+     * version.
+     */
     TaskTable exchange(Task before, Task after, Function<Task, ResourceDemand> demands) {
         TaskTable next = with(byId.plus(after.getId(), after), byService
                 .minus(before.getServiceId(), TaskOrderKey.of(before))
@@ -114,7 +121,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
                 .unloaded(task, demands);
     }
 
-    /** With tasks of a revision that ask for something else than before. */
+    /** Returns a table in which the tasks of a revision have a different resource demand. */
     TaskTable exchangeDemand(String serviceId, long revision, ResourceDemand before, ResourceDemand after) {
         NodeLoads next = loads;
         for (TaskOrderKey key : byService.get(serviceId)) {
@@ -137,7 +144,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         return new TaskTable(byId, byService, byNode, withoutNode, leaving, next);
     }
 
-    /** Most changes of a task are of its status, and leave it there. */
+    /** True if the node indexes need no update, as after most changes, which only affect the status. */
     private static boolean inSamePlace(Task before, Task after) {
         return before.getNodeId().equals(after.getNodeId()) && TaskStates.wanted(before) == TaskStates.wanted(after);
     }
@@ -171,7 +178,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         return NodeLoads.weighs(task) ? with(loads.minus(task, demands.apply(task), siblings(task))) : this;
     }
 
-    /** How many other tasks of its slot weigh on its node. */
+    /** Returns the number of other tasks of the same slot that count toward the node's load. */
     private int siblings(Task task) {
         int count = 0;
         for (TaskOrderKey key : slot(task.getServiceId(), task.getSlot())) {

@@ -2,14 +2,14 @@ package dev.mure.manager.state.store;
 
 import java.util.List;
 
-/** What became of one transaction of a batch. */
+/** The outcome of one transaction of a batch. */
 public sealed interface TransactionResult {
 
     /**
-     * All mutations took place, except those that a guard skipped.
+     * All mutations were applied, except those that a guard skipped.
      *
-     * @param index the state index after it
-     * @param skipped positions of the mutations that a guard skipped, ascending
+     * @param index the state index after the transaction
+     * @param skipped the positions of the skipped mutations, ascending
      */
     record Applied(long index, List<Integer> skipped) implements TransactionResult {
         public Applied {
@@ -18,9 +18,9 @@ public sealed interface TransactionResult {
     }
 
     /**
-     * Nothing took place.
+     * No mutation was applied.
      *
-     * @param reason which precondition did not hold, for a person
+     * @param reason a human-readable description of the violated precondition
      */
     record Rejected(String reason) implements TransactionResult {}
 }

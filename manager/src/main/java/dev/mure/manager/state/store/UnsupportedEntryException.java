@@ -1,8 +1,8 @@
 package dev.mure.manager.state.store;
 
 /**
- * A log entry or snapshot that this build does not understand. Skipping it would make this member differ from the others, so
- * whoever meets it stops the process and says so.
+ * Thrown for a log entry or snapshot that this version does not support. Skipping it would make this member diverge
+ * from the others, so the handler must report the error and stop the process.
  */
 public final class UnsupportedEntryException extends RuntimeException {
 

@@ -1,9 +1,10 @@
 /**
- * The replicated state as an immutable value, and the only way it changes: {@link dev.mure.manager.state.store.Applier} takes a
- * state and a batch of transactions and returns the next state with what changed.
+ * The replicated state as an immutable value, and the only way to change it:
+ * {@link dev.mure.manager.state.store.Applier} takes a state and a batch of transactions, and returns the next state
+ * with its delta.
  *
- * <p>Pure: no clock, no randomness, no I/O, no thread. The package knows nobody but the schema ({@code dev.mure.v1}); everybody
- * else in the manager may know it.
+ * <p>Pure: no clock, randomness, I/O or threads. The package depends only on the schema ({@code dev.mure.v1}); every
+ * other package of the manager may depend on it.
  */
 @NullMarked
 package dev.mure.manager.state.store;

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Which events a client wants. As with Docker one of the values of each key has to fit, and of labels all. */
+/** A client's event filter. As in Docker, at least one value of each key has to match, but all labels have to match. */
 record EventFilter(Map<String, List<String>> values) {
 
     static EventFilter of(List<Label> filters) throws RejectedException {
@@ -45,7 +45,7 @@ record EventFilter(Map<String, List<String>> values) {
                 .anyMatch(attribute -> attribute.getKey().equals("name") && attribute.getValue().startsWith(begin));
     }
 
-    /** Docker calls attributes so. */
+    /** Docker's label filter matches event attributes. */
     private static boolean hasLabel(Event event, String label) {
         return event.getAttributesList().stream().anyMatch(attribute -> label.equals(attribute.getKey())
                 || label.equals(attribute.getKey() + '=' + attribute.getValue()));

@@ -33,12 +33,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 
-/** Clients that follow the events. Each has a thread that sleeps until there is one, and reads them from the state at its own pace. */
+/**
+ * Streams events to clients. Each client has a thread that sleeps until an event occurs, and reads the events from the
+ * state at the client's pace.
+ */
 public final class EventWatches implements ControlMethods.Subject, AutoCloseable {
 
-    /** Elections are over by then. What is known without a leader is told all the same: it is asked for when something is wrong. */
+    /**
+     * Long enough for an election to finish. Without a leader, local events are sent anyway, because they are needed
+     * most when something is wrong.
+     */
     private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
-    /** So often a client hears that somebody is there. */
+    /** Interval between keep-alive messages on an idle stream. */
     private static final Duration SIGN_OF_LIFE = Duration.ofSeconds(15);
 
     private final AppliedState state;
@@ -48,7 +54,9 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
     private final Set<AppliedState.Changes> open = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
-    /** @param clock wall time */
+    /**
+     * @param clock the wall clock
+     */
     public EventWatches(AppliedState state, ClusterReads reads, InstantSource clock) {
         this.state = state;
         this.reads = reads;
@@ -60,7 +68,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         methods.add(ControlGrpc.getWatchEventsMethod(), ServerCalls.asyncServerStreamingCall(this::open));
     }
 
-    /** Begins to send; returns at once. */
+    /** Starts streaming on a new thread, and returns immediately. */
     private void open(WatchEventsRequest request, StreamObserver<WatchEventsResponse> out) {
         BlockingCall<Void, WatchEventsResponse> client = BlockingCall.answering(out);
         if (!places.tryAcquire()) {
@@ -97,12 +105,15 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         }
     }
 
-    /** Nothing may happen for days. */
+    /**
+     * Closes the subscription when the client disconnects. A write cannot be relied on to detect that, because days may
+     * pass without an event.
+     */
     private static void endWith(BlockingCall<Void, WatchEventsResponse> client, AppliedState.Changes changes) {
         try {
             Optional<Void> _ = client.read();
         } catch (StatusException e) {
-            // It has gone.
+            // The client has disconnected.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -134,7 +145,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
                             WatchEventsResponse.newBuilder().addAllEvents(wanted).setIndex(caused.getKey()).build());
                 }
             }
-            // A manager without a leader may know less than the client does.
+            // Never move backwards: a manager without a leader may be behind the client.
             sent = Math.max(sent, now.index());
             if (last) {
                 return;
@@ -157,7 +168,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         return Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
     }
 
-    /** With all that was acknowledged, if a leader says soon how much that is. */
+    /** Returns the result of a linearizable read, or the local state if no leader confirms it soon. */
     private ClusterState newest() throws StatusException, InterruptedException {
         try {
             return reads.linearizable(LEADER_WAIT);
@@ -177,7 +188,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         }
     }
 
-    /** Ends all of them: their clients may go on at another manager. */
+    /** Closes all streams; their clients can resume at another manager. */
     @Override
     public void close() {
         closed = true;

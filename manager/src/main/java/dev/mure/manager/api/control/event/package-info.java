@@ -1,4 +1,4 @@
-/** What happened in the cluster, for whoever wants to know. */
+/** Streams cluster events to clients. */
 @NullMarked
 package dev.mure.manager.api.control.event;
 

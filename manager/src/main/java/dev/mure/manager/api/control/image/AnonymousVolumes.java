@@ -13,10 +13,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Warns of the paths at which tasks get an anonymous volume: it starts empty with each task and is deleted with it. */
+/**
+ * Warns about paths at which tasks get an anonymous volume, which starts empty with each task and is deleted with the
+ * task.
+ */
 public final class AnonymousVolumes {
 
-    /** How the reader of a warning adds a mount. */
+    /** The syntax in which a warning suggests adding a mount. */
     private enum Syntax {
         CREATE, UPDATE, COMPOSE_FILE
     }
@@ -32,12 +35,12 @@ public final class AnonymousVolumes {
         this.syntax = StackLabel.in(spec.getLabelsList()).isPresent() ? Syntax.COMPOSE_FILE : syntax;
     }
 
-    /** One line per path. */
+    /** Returns the warnings for a new service, one line per path. */
     public static List<String> onCreate(ServiceSpec spec, ImageDetails image) {
         return new AnonymousVolumes(spec, Syntax.CREATE).warnings(image);
     }
 
-    /** The same for a service that exists. */
+    /** Returns the warnings for an updated service, one line per path. */
     public static List<String> onUpdate(ServiceSpec spec, ImageDetails image) {
         return new AnonymousVolumes(spec, Syntax.UPDATE).warnings(image);
     }
@@ -69,7 +72,10 @@ public final class AnonymousVolumes {
         return mount.getType() != Mount.Type.BIND && mount.getType() != Mount.Type.TMPFS && mount.getSource().isEmpty();
     }
 
-    /** A mount with a typo in its path, or one above the path, which the anonymous volume covers. */
+    /**
+     * Suggests a mount that was probably intended for the path: one with a typo in its target, or one on a parent
+     * directory, where the anonymous volume shadows it.
+     */
     private Optional<String> misplaced(String path, List<Mount> mounts) {
         String typo = NameSuggestion.of(path, mounts.stream().map(AnonymousVolumes::target).toList());
         return mounts.stream()
@@ -84,7 +90,7 @@ public final class AnonymousVolumes {
     }
 
     private String addition(String path) {
-        // A stack puts its own name before those of its volumes.
+        // A stack prefixes the names of its volumes with its own name.
         String prefix = StackLabel.in(spec.getLabelsList()).map(stack -> stack + '_').filter(spec.getName()::startsWith)
                 .orElse("");
         String name = spec.getName().substring(prefix.length()) + '-'
@@ -103,7 +109,7 @@ public final class AnonymousVolumes {
         return clean(mount.getTarget());
     }
 
-    /** Engines compare paths without doubled and trailing slashes. */
+    /** Removes duplicate and trailing slashes, as engines do before comparing paths. */
     private static String clean(String path) {
         return Arrays.stream(path.split("/", -1))
                 .filter(part -> !part.isEmpty() && !part.equals("."))

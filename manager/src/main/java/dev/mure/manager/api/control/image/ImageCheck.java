@@ -13,12 +13,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the details of a request's image, and refuses an image that none of the service's nodes can run. Nodes that are down or drained count,
- * since they may come back. Where no node meets the constraints, the service waits for one whatever its image.
+ * Fetches the details of a request's image, and rejects an image that none of the service's nodes can run. Nodes that
+ * are down or drained count, because they may return. If no node meets the constraints, any image is accepted and the
+ * service waits for a node.
  */
 public final class ImageCheck {
 
-    /** @param details empty if nobody could tell */
+    /**
+     * @param details empty if no agent could describe the image
+     */
     public record Result(Optional<ImageDetails> details, Optional<String> warning) {}
 
     private final ImageRequest request;
@@ -35,8 +38,8 @@ public final class ImageCheck {
     /**
      * Runs the check.
      *
-     * @param digest to which the image will be pinned; may be empty
-     * @param override the flag with which the user can skip this check
+     * @param digest the digest to which the image will be pinned; may be empty
+     * @param overrideFlag the flag with which the user can skip this check
      */
     public static Result run(ImageRequest request, String digest, ImageDetailsQuery survey, String override)
             throws RejectedException, InterruptedException {
@@ -52,7 +55,8 @@ public final class ImageCheck {
         ImageName image = digest.isEmpty() ? named : named.pinnedTo(digest);
         Optional<Revision> unchanged = request.current()
                 .filter(current -> image.digest().isPresent() && ImageName.same(pinned(current), image.reference()));
-        // An image that has run stays as it is known, and needs no registry: its label may even be wrong.
+        // For an image that has already run, keep the recorded details and skip the registry: its platform label may
+        // even be wrong.
         if (unchanged.filter(current -> current.hasImageDetails() || current.hasStableAt()).isPresent()) {
             return unchanged.filter(Revision::hasImageDetails).map(Revision::getImageDetails);
         }
@@ -70,7 +74,7 @@ public final class ImageCheck {
                     "build it with 'docker build --platform " + Platforms.ofNodes(nodes.subList(0, 1))
                             + "' (if it does run there, " + override + " skips this check)");
         }
-        // A new service may wait for a node of its platform, as in a swarm.
+        // A new service may wait for a node of its platform, as in Swarm.
         boolean changed = request.current().filter(current -> !current.getTask().getPlacement().getPlatformsList()
                 .equals(placement.getPlatformsList())).isPresent();
         if (changed && !anyNodeMeets(Platforms.of(placement, List.of()))) {
@@ -89,7 +93,10 @@ public final class ImageCheck {
                 + "are " + Platforms.ofNodes(nodes) + "; nothing was changed: " + advice);
     }
 
-    /** Other services move their tasks to the remaining nodes. */
+    /**
+     * Warns if a global service would stop running on some nodes. Other services move their tasks to the remaining
+     * nodes.
+     */
     private Optional<String> lostNodes(List<ImagePlatform> ofImage) {
         Platforms after = Platforms.of(placement, ofImage);
         List<Node> lost = request.current().filter(_ -> request.spec().hasGlobal()).map(Platforms::of)

@@ -28,12 +28,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Asks agents for the platforms and volumes of the images of one request. Services with the same image share the answers. No answer is not an
- * error: the image is then treated as one that runs anywhere.
+ * Queries agents for the platforms and volumes of the images in one request. Responses are cached, so services with the
+ * same image share them. A missing response is not an error: the image is then assumed to run anywhere.
  */
 public final class ImageDetailsQuery {
 
-    /** The feature level of the first agents that describe images. */
+    /** The feature level from which agents can describe images. */
     private static final int DESCRIBING = 10;
     private static final Duration LONGEST = Duration.ofSeconds(4);
     private static final int MAX_ATTEMPTS = 2;
@@ -46,7 +46,9 @@ public final class ImageDetailsQuery {
     private final Duration timeout;
     private final Map<Query, Future<Optional<ImageDetails>>> answers = new ConcurrentHashMap<>();
 
-    /** @param timeLeft for the whole request, of which the lookup of the digest may take half */
+    /**
+     * @param timeLeft the time left for the whole request, of which the digest lookup may use half
+     */
     public ImageDetailsQuery(AgentQueries agents, ClusterState state, Duration timeLeft) {
         this.agents = agents;
         this.state = state;
@@ -54,7 +56,10 @@ public final class ImageDetailsQuery {
         this.timeout = quarter.compareTo(LONGEST) < 0 ? quarter : LONGEST;
     }
 
-    /** The connected nodes with a container engine that meet the constraints and whose agents have at least that feature level. */
+    /**
+     * Returns the connected nodes that have a container engine, meet the constraints, and have an agent of at least
+     * this feature level.
+     */
     public static Stream<Node> engines(ClusterState state, Placement placement, int level) {
         Constraints constraints = Constraints.of(placement);
         return state.nodes()
@@ -68,7 +73,7 @@ public final class ImageDetailsQuery {
         return node.getDescription().getRuntime().equals("docker");
     }
 
-    /** Describes an image with a digest as its registry has it, and any other as the nodes have it. */
+    /** Describes an image: from its registry if it has a digest, otherwise from the nodes' local copies. */
     public Optional<ImageDetails> describe(ImageName image, Placement placement, Optional<RegistryLogin> login)
             throws InterruptedException {
         List<Node> nodes = engines(state, placement, DESCRIBING)
@@ -89,7 +94,10 @@ public final class ImageDetailsQuery {
         return Optional.empty();
     }
 
-    /** Each node may have its own build under the same name, so every platform is asked and the answers are merged. */
+    /**
+     * Queries nodes of every platform and merges the responses, because each node may have its own build under the same
+     * name.
+     */
     private Optional<ImageDetails> fromNodes(DescribeImage wanted, List<Node> nodes) throws InterruptedException {
         Deadline end = Deadline.in(timeout);
         List<Future<Optional<ImageDetails>>> pending = nodes.stream()
@@ -109,7 +117,10 @@ public final class ImageDetailsQuery {
         return merged;
     }
 
-    /** The union of both. Unknown platforms allow every node, and so absorb the others. */
+    /**
+     * Returns the union of both. Unknown platforms allow every node, so if either side's are unknown, so are the
+     * result's.
+     */
     public static ImageDetails merge(ImageDetails some, ImageDetails other) {
         ImageDetails.Builder merged = ImageDetails.newBuilder().addAllVolumes(
                 Stream.concat(some.getVolumesList().stream(), other.getVolumesList().stream())
@@ -139,7 +150,7 @@ public final class ImageDetailsQuery {
         }
     }
 
-    /** The call itself has the deadline. */
+    /** Needs no timeout, because the call itself has a deadline. */
     private static Optional<ImageDetails> await(Future<Optional<ImageDetails>> answer) throws InterruptedException {
         try {
             return answer.get();

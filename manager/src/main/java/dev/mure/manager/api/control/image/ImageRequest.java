@@ -8,10 +8,10 @@ import dev.mure.v1.TaskSpec;
 import java.util.Optional;
 
 /**
- * A valid spec whose image is to be looked up and checked.
+ * A valid spec whose image is to be resolved and checked.
  *
- * @param login for the image's registry; empty: the node's own
- * @param current the revision that the service runs now; empty for a new service
+ * @param login the credentials for the image's registry; empty to use the node's own
+ * @param current the revision that the service currently runs; empty for a new service
  */
 public record ImageRequest(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login,
         Optional<Revision> current) {

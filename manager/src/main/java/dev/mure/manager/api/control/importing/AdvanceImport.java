@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Brings imported services to their next phase, all in one transaction. */
+/** Advances imported services to their next phase, all in one transaction. */
 record AdvanceImport(List<String> serviceIds, Arrival.Phase phase) implements Decision<AdvanceImportResponse> {
 
     @Override

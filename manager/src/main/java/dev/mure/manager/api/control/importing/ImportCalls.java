@@ -8,16 +8,16 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.Service;
 import java.util.function.LongSupplier;
 
-/** Services on their way from a Docker Swarm. */
+/** Handles the Control API calls that import services from a Docker Swarm. */
 public final class ImportCalls implements ControlMethods.Subject {
 
     private final IdSource ids;
     private final LongSupplier stateClock;
 
     /**
-     * Those of one manager.
+     * Creates the handlers.
      *
-     * @param stateClock the state clock in milliseconds
+     * @param stateClock supplies the state clock in milliseconds
      */
     public ImportCalls(IdSource ids, LongSupplier stateClock) {
         this.ids = ids;

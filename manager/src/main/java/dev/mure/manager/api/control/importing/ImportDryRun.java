@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Decides the requests of an import on a copy of the state, and goes on after a refusal: users want to hear all of them at once. */
+/**
+ * Evaluates the requests of an import on a copy of the state. Continues after a rejection, so that the user sees all of
+ * them together.
+ */
 final class ImportDryRun {
 
     private final long nowMillis;

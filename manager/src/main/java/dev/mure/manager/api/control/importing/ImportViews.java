@@ -20,10 +20,13 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** How far imported services are. */
+/** Builds the progress views of imported services. */
 final class ImportViews {
 
-    /** With the usual delays more than a minute, in which a database of the same step gets ready for its clients. */
+    /**
+     * Consecutive restarts that count as a crash loop. With the default delays they take over a minute, in which a
+     * database of the same step can become ready for its clients.
+     */
     private static final int CRASH_LOOP = 5;
 
     private final ClusterState state;
@@ -49,7 +52,10 @@ final class ImportViews {
         return view.mergeFrom(progress(service)).build();
     }
 
-    /** Where each slot ran last. One that is not known to have run, or was scaled away, left its data where it came. */
+    /**
+     * Returns the node on which each slot last ran. For a slot that is not known to have run, or was scaled away, the
+     * data is still on the node where it was imported.
+     */
     private List<String> nodes(Service service) {
         SortedMap<Integer, String> nodes = new TreeMap<>();
         if (service.hasReplicated()) {
@@ -85,7 +91,10 @@ final class ImportViews {
         return ImportView.newBuilder().setProgress(watched ? Progress.UP : Progress.GOOD).build();
     }
 
-    /** The swarm still serves, so there is no reason to be patient with what goes wrong. */
+    /**
+     * Returns the status of a slot that is not prepared yet. The swarm is still serving, so any failure is reported
+     * immediately instead of waiting for retries.
+     */
     private Optional<ImportView> unprepared(Slot slot) {
         Task last = slot.tasks().getLast();
         if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.holds(state, last)) {

@@ -1,7 +1,8 @@
 /**
- * Services that come from a Docker Swarm: whether they would be taken, how far they are, and the word that they may start.
+ * Imports services from a Docker Swarm: checks that they would be accepted, reports their progress, and allows them to
+ * start.
  *
- * <p>Managers never talk to the swarm: {@code mure import} does.
+ * <p>Managers never contact the swarm; only {@code mure import} does.
  */
 @NullMarked
 package dev.mure.manager.api.control.importing;

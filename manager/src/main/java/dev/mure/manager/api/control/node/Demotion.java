@@ -14,15 +14,18 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** How a manager becomes a worker: off the list of managers, with a worker's next certificate, and the present one without power. */
+/**
+ * Builds the changes that demote a manager to a worker: the node is removed from the list of managers, its next
+ * certificate is a worker's, and its current key is revoked.
+ */
 public final class Demotion {
 
-    /** Longer than any certificate is good. */
+    /** Longer than the lifetime of any node certificate. */
     private static final Duration KEPT = Duration.ofDays(91);
 
     private Demotion() {}
 
-    /** What changes of the node. */
+    /** Returns the mutations of the node. */
     public static List<Mutation> of(Node node) {
         return List.of(
                 Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId(node.getId())).build(),
@@ -37,8 +40,9 @@ public final class Demotion {
     }
 
     /**
-     * The cluster with the node's keys revoked, and without those whose certificates have expired by now. The keys are noted and not the
-     * node, so that a manager that lags behind can go by it: what it does not know yet never makes a revoked key good again.
+     * Returns the cluster with the node's keys revoked, and without revoked keys whose certificates have expired. Keys
+     * are recorded rather than the node, so that a lagging manager can rely on the list: no later change makes a
+     * revoked key valid again.
      *
      * @param nowMillis the state clock
      */

@@ -2,21 +2,29 @@ package dev.mure.manager.api.control.node;
 
 import java.util.Optional;
 
-/** What this manager can do on its way out of the cluster. A port: the process implements it. */
+/** The local operations that this manager needs to leave the cluster. A port, implemented by the manager process. */
 public interface LeaveActions {
 
-    /** This manager was asked to leave: if it loses its vote from now on, that may be its own doing. */
+    /**
+     * Records that this manager was asked to leave, so that a later loss of its vote may be the result of that request.
+     */
     void begin();
 
-    /** Whether no other manager votes. */
+    /** True if this manager is the only voter. */
     boolean last();
 
-    /** Why the others could not go on without this one, as far as it can see; it sees that while it leads. */
+    /**
+     * Returns the reason why the other managers could not continue without this one. Only known while this manager is
+     * the leader; otherwise empty.
+     */
     Optional<String> obstacle() throws InterruptedException;
 
-    /** Makes another manager the leader, if this one leads. */
+    /** Transfers leadership to another manager, if this one is the leader. */
     void handOver() throws InterruptedException;
 
-    /** The process ends soon, after the answer had time to get out, and its directory belongs to no cluster any more. Does not block. */
+    /**
+     * Schedules the process to exit after the response has had time to be sent. The data directory then belongs to no
+     * cluster. Does not block.
+     */
     void end();
 }

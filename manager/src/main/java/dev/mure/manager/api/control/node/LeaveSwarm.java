@@ -21,19 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this manager leaves the cluster: it hands leadership over, has the next leader take away its vote and its place on the list,
- * and ends. An agent of the same node is told to leave as well. Where that can't be done it stays, unless it is forced; then it ends all
- * the same, and its vote stays until somebody removes the node.
+ * Takes this manager out of the cluster: transfers leadership, requests that the next leader remove it from the voters
+ * and from the list of managers, and exits. An agent on the same node is asked to leave as well. If the removal fails,
+ * the manager stays unless forced; when forced it exits anyway, and remains a voter until an operator removes the node.
  */
 public final class LeaveSwarm {
 
     private static final Logger log = LoggerFactory.getLogger(LeaveSwarm.class);
 
     private static final Duration PAUSE = Duration.ofMillis(25);
-    /** Forced, it does not wait longer for the others. */
+    /** Maximum time that a forced leave waits for the other managers. */
     private static final Duration FORCED_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ONE_TRY = Duration.ofSeconds(5);
-    /** How long the last manager waits for the agent beside it to stop its tasks. */
+    /** Maximum time that the last manager waits for the agent on its node to stop its tasks. */
     private static final Duration AGENT_STOPS = Duration.ofSeconds(12);
 
     private final ReleaseManagerRequest self;
@@ -44,9 +44,9 @@ public final class LeaveSwarm {
     private final Quorum quorum;
 
     /**
-     * The way out of one manager.
+     * Creates the handler.
      *
-     * @param self who is to be released
+     * @param releaseRequest identifies the manager to release
      */
     public LeaveSwarm(ReleaseManagerRequest self, LeaveActions departure, Decisions decisions, AppliedState state,
             LeaderClient leader, Quorum quorum) {
@@ -59,9 +59,9 @@ public final class LeaveSwarm {
     }
 
     /**
-     * Leaves; the process ends soon after.
+     * Leaves the cluster; the process exits soon afterwards.
      *
-     * @throws RejectedException if the cluster would be lost and that was not forced; this manager stays
+     * @throws RejectedException if the cluster would be lost and the leave is not forced; this manager then stays
      */
     public void leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
         departure.begin();
@@ -79,9 +79,10 @@ public final class LeaveSwarm {
     }
 
     /**
-     * Where this manager is to be made a worker while it leads: hands over, if the others can go on.
+     * Transfers leadership if the node to demote is this leader, provided that the other managers can continue without
+     * it.
      *
-     * @throws NotLeadingException if so: the next leader sees to the rest
+     * @throws NotLeadingException after the transfer, so that the next leader completes the demotion
      */
     void handOverIfMeant(String nodeId) throws RejectedException, NotLeadingException, InterruptedException {
         if (!nodeId.equals(self.getNodeId())) {
@@ -102,7 +103,7 @@ public final class LeaveSwarm {
                 .isPresent();
     }
 
-    /** Nobody else will be left who could tell the agent what to stop. */
+    /** Stops this node's tasks, because no manager will be left to stop them. */
     private void emptyOwnNode() throws InterruptedException {
         Deadline end = Deadline.in(AGENT_STOPS);
         try {
@@ -128,8 +129,8 @@ public final class LeaveSwarm {
     }
 
     /**
-     * Why it could not be released; empty if it is. To be released twice does no harm, so whatever fails is tried again; leadership may
-     * come back to this manager meanwhile, and is handed over again.
+     * Requests the release of this manager, and returns the reason if that failed. The release is idempotent, so
+     * failures are retried. Leadership may return to this manager in the meantime, so each attempt transfers it again.
      */
     private Optional<String> release(Duration timeout) throws InterruptedException {
         Deadline end = Deadline.in(timeout);
@@ -146,7 +147,7 @@ public final class LeaveSwarm {
                         return Optional.of(why);
                     }
                     if (status.getCode() == Status.Code.PERMISSION_DENIED) {
-                        // It manages no more: it was released before, and the answer got lost.
+                        // No longer a manager: an earlier attempt succeeded, but its response was lost.
                         return Optional.empty();
                     }
                 }

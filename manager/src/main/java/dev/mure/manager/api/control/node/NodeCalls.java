@@ -8,7 +8,7 @@ import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.v1.ControlGrpc;
 
-/** The machines of the cluster. */
+/** Handles the Control API calls for nodes. */
 public final class NodeCalls implements ControlMethods.Subject {
 
     private final NodeViews views;
@@ -17,10 +17,10 @@ public final class NodeCalls implements ControlMethods.Subject {
     private final NodePlans plans;
 
     /**
-     * Those of one manager.
+     * Creates the handlers.
      *
-     * @param membership for nodes that are removed or change their role
-     * @param departure for a manager that is made a worker
+     * @param membership used when a node is removed or changes its role
+     * @param leaveSwarm used when this manager is demoted
      */
     public NodeCalls(Decisions decisions, Forecaster forecasts, NodeViews views, KnownLeader leadership,
             Membership membership,

@@ -17,7 +17,7 @@ import dev.mure.v1.UpdateNodeRequest;
 import dev.mure.v1.UpdateNodeResponse;
 import java.util.Comparator;
 
-/** Says what would become of the tasks of a node that is drained, or gets other labels. */
+/** Predicts the effect on a node's tasks if the node is drained or its labels change. */
 record NodePlans(Forecaster forecasts) {
 
     PlanNodeUpdateResponse plan(UpdateNodeRequest update)

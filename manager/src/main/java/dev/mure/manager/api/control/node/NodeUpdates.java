@@ -20,8 +20,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Changes what a user says of nodes. A manager that is made a worker loses its vote first, so that nobody counts on it whatever happens
- * in between; the one that leads hands over, and the next leader goes on. Asking again after a half-way failure goes on where it ended.
+ * Handles node updates. A manager that is demoted loses its vote first, so that the quorum never depends on it, even if
+ * the update is interrupted. If that manager is the leader, it transfers leadership and the next leader continues. A
+ * retry after a partial failure resumes where the first attempt stopped.
  */
 final class NodeUpdates {
 
@@ -50,7 +51,7 @@ final class NodeUpdates {
                 end.left());
     }
 
-    /** Whoever is meant, if the request is a good one that was not answered before. */
+    /** Resolves the node to demote, if the request is valid and has not been decided before. */
     private static Decision<Optional<Node>> toDemote(UpdateNodeRequest request) {
         return (pending, now) -> {
             if (IdempotentRequest.answered(pending, ControlGrpc.getUpdateNodeMethod(), request)) {

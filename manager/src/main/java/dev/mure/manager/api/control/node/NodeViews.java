@@ -21,9 +21,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * What a user is shown of nodes. Which managers can be reached only the leader knows, so the others ask it, unless a stale answer
- * will do: then, and when the leader does not answer soon, they vouch for themselves and the leader they know. The leader is asked for
- * a stale answer, so two managers that each take the other for the leader don't ask each other without end.
+ * Builds the API views of nodes. Only the leader tracks which managers are reachable, so followers query it. For a
+ * stale read a follower uses its own health checks instead, and if the leader does not respond soon it reports only
+ * itself and the known leader as reachable. The query to the leader is itself a stale read, so two managers that each
+ * consider the other the leader do not call each other endlessly.
  */
 public final class NodeViews {
 
@@ -62,7 +63,9 @@ public final class NodeViews {
                 .build();
     }
 
-    /** Where there is no agent whose session could tell, a manager that can be reached is as ready as can be. */
+    /**
+     * A manager-only node has no agent session to derive its state from, so it is shown as ready if it is reachable.
+     */
     private static Node shown(Node node, boolean reachable) {
         return reachable && !node.hasDescription()
                 ? node.toBuilder().setState(NodeState.NODE_STATE_READY).build()

@@ -27,10 +27,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Forgets a node for good. A manager loses its vote first, so that nobody counts on it whatever happens in between; then one
- * transaction takes the node off the list, notes its id as removed, and ends its tasks, which nobody can observe any more. Who had data there
- * waits until a user says that it is given up. Asking
- * again after a half-way failure goes on where it ended. The words are Docker's.
+ * Removes a node permanently. A manager loses its vote first, so that the quorum never depends on it, even if the
+ * removal is interrupted. Then one transaction deletes the node, records its id as removed, and terminates its tasks,
+ * which can no longer be observed. Slots with data on the node wait until a user releases the data. A retry after a
+ * partial failure resumes where the first attempt stopped. The error messages are Docker's.
  */
 final class RemoveNode {
 
@@ -57,7 +57,7 @@ final class RemoveNode {
                 end.left());
     }
 
-    /** The node, if it is a manager's that has a vote to lose. One that is not there is left to the second step. */
+    /** Returns the node if it is a manager that still has a vote. A node without one is left to the second step. */
     private Decision<Optional<Node>> deadManager(RemoveNodeRequest request) {
         return (pending, now) -> {
             if (IdempotentRequest.answered(pending, ControlGrpc.getRemoveNodeMethod(), request)) {

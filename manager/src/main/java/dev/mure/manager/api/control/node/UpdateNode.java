@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Changes what a user says of a node: whether it takes tasks, its role, and its labels. Labels are removed first, then added. A manager
- * that is made a worker must have lost its vote.
+ * Changes a node's availability, role and labels. Labels are removed first, then added. A manager that is demoted must
+ * already have lost its vote.
  */
 public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNodeResponse> {
 

@@ -1,4 +1,4 @@
-/** Nodes, and how managers among them leave. */
+/** The Control API calls for nodes, including how a manager leaves the cluster. */
 @NullMarked
 package dev.mure.manager.api.control.node;
 

@@ -18,7 +18,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Keeps the first version of a secret or config. Not a record, whose text would have what is in it. */
+/**
+ * Stores the first version of a secret or config. Not a record, because a record's {@code toString} would expose the
+ * content.
+ */
 public final class CreateFile implements Decision<CreateFileResponse> {
 
     private final String id;

@@ -27,10 +27,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Makes a network with a range of its own; with the first one nodes get addresses at which they reach each other. */
+/**
+ * Creates a network with its own address range. The first network also allocates the mesh subnet, in which nodes reach
+ * each other.
+ */
 public record CreateNetwork(String id, CreateNetworkRequest request) implements Decision<CreateNetworkResponse> {
 
-    /** All networks are encrypted. */
+    /** Options that cause no warning. All networks are encrypted anyway. */
     private static final Set<String> HEEDED = Set.of(Mtu.OPTION, "encrypted");
 
     @Override
@@ -67,7 +70,10 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         return decided(pending, id, network.build(), mutations, capacityWarning(range, withoutLayout));
     }
 
-    /** A removed network whose last tasks are still stopping keeps its range and its bridges, so it is used again. */
+    /**
+     * True if the object is a removed network with the same name and settings. Such a network keeps its range and
+     * bridges while its last tasks stop, so it is reused.
+     */
     private boolean canRestore(NamedObject known) {
         Network.Builder wanted = settings();
         Network present = known.getNetwork();

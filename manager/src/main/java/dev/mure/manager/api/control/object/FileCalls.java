@@ -15,15 +15,15 @@ import dev.mure.v1.NamedObject.KindCase;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The calls of the Control API that are about secrets and configs. */
+/** Handles the Control API calls for secrets and configs. */
 public final class FileCalls implements ControlMethods.Subject {
 
     private final IdSource ids;
 
     /**
-     * Answers them.
+     * Creates the handlers.
      *
-     * @param ids for new versions
+     * @param ids generates the ids of new versions
      */
     public FileCalls(IdSource ids) {
         this.ids = ids;
@@ -51,7 +51,7 @@ public final class FileCalls implements ControlMethods.Subject {
         return found.stream().distinct().toList();
     }
 
-    /** What is in a secret never leaves the managers but for the nodes that run its tasks. */
+    /** Never includes a secret's content, which leaves the managers only for the nodes that run its tasks. */
     private static FileView view(NamedObject file, boolean withData) {
         FileView.Builder view = FileView.newBuilder()
                 .setId(file.getId())

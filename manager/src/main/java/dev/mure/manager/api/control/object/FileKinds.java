@@ -5,7 +5,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.NamedObject.KindCase;
 
-/** What is kept as a file for tasks, as the Control API names it and as the state does. */
+/** Maps the Control API's kinds of files (secret, config) to the state's object kinds. */
 final class FileKinds {
 
     private FileKinds() {}

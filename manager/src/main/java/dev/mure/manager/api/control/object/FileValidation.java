@@ -7,7 +7,7 @@ import dev.mure.spec.SpecProblem;
 import dev.mure.v1.FileVersion;
 import dev.mure.v1.NamedObject.KindCase;
 
-/** Refuses secrets and configs that are invalid in themselves. */
+/** Validates the name and content of secrets and configs, independently of the cluster state. */
 final class FileValidation {
 
     private FileValidation() {}

@@ -8,19 +8,22 @@ import dev.mure.node.Deadline;
 import dev.mure.v1.ControlGrpc;
 import java.time.Duration;
 
-/** The networks in which services find each other. */
+/** Handles the Control API calls for networks. */
 public final class NetworkCalls implements ControlMethods.Subject {
 
-    /** How long tasks have to stop if nobody says otherwise, and the nodes to send them no more connections before. */
+    /**
+     * Covers the default stop grace period of tasks, plus the time before it in which nodes stop sending them
+     * connections.
+     */
     private static final Duration STOPS = Duration.ofSeconds(15);
 
     private final IdSource ids;
     private final AppliedState state;
 
     /**
-     * Those of one manager.
+     * Creates the handlers.
      *
-     * @param ids for new networks
+     * @param ids generates the ids of new networks
      */
     public NetworkCalls(IdSource ids, AppliedState state) {
         this.state = state;
@@ -37,7 +40,10 @@ public final class NetworkCalls implements ControlMethods.Subject {
         methods.list(ControlGrpc.getListNetworksMethod(), (request, at) -> new NetworkViews(at).list(request));
     }
 
-    /** Scripts remove a service and its network one after the other, and may want the range for another network next. */
+    /**
+     * Waits for the tasks of removed services to stop. Scripts remove a service and then its network, and may need the
+     * range for another network next.
+     */
     private void awaitStops(String network) throws InterruptedException {
         Deadline end = Deadline.in(LeaderForwarding.waiting(STOPS, LeaderForwarding.timeLeft()));
         try (AppliedState.Changes changes = state.subscribe("network-removal",

@@ -23,11 +23,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a user is shown of networks: what they are, and who is in them. */
+/** Builds the API views of networks, with the services and tasks attached to them. */
 final class NetworkViews {
 
     private final ClusterState state;
-    /** By network, ordered by name. */
+    /** The attached services by network id, ordered by name. */
     private final Map<String, List<Service>> users = new HashMap<>();
 
     NetworkViews(ClusterState state) {

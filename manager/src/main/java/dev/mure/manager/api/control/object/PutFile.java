@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes a secret or config what a stack's file says. Other content is a new version, and moves no service: its stack does that in its order. Not a
- * record, whose text would have what is in it.
+ * Creates or updates a secret or config to match a stack's definition. Changed content becomes a new version but
+ * updates no service, because the stack deployment does that in its own order. Not a record, because a record's
+ * {@code toString} would expose the content.
  */
 public final class PutFile implements Decision<PutFile.Outcome> {
 
@@ -26,9 +27,9 @@ public final class PutFile implements Decision<PutFile.Outcome> {
     private final StackFile file;
 
     /**
-     * A file of a stack.
+     * Creates the decision for one file of a stack.
      *
-     * @param id of the next version, if there is to be one
+     * @param id the id of the next version, if one is created
      */
     public PutFile(String id, FileKind kind, StackFile file) {
         this.id = id;
@@ -37,10 +38,10 @@ public final class PutFile implements Decision<PutFile.Outcome> {
     }
 
     /**
-     * What became of it.
+     * The result of the decision.
      *
-     * @param id of its present version
-     * @param replaced id of the version before, if there was one with other content
+     * @param id the id of the current version
+     * @param replaced the id of the previous version, if the content changed
      */
     public record Outcome(String id, boolean created, Optional<String> replaced) {}
 

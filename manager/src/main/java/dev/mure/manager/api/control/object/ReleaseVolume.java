@@ -12,7 +12,7 @@ import dev.mure.v1.ReleaseVolumeResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Lets tasks that wait for the node with their data start with an empty volume elsewhere. */
+/** Lets tasks that are waiting for the node with their data start on another node with an empty volume. */
 public record ReleaseVolume(String name) implements Decision<ReleaseVolumeResponse> {
 
     @Override

@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Removes a secret or config with all its versions, which no rollback brings back. What a service's spec refers to stays, and so does what
- * tasks have that an update has not replaced yet: they may have to start again.
+ * Removes a secret or config with all its versions; a rollback cannot restore them. Rejected while a service's spec
+ * refers to it, or a task that an update has not replaced yet, because such a task may have to restart.
  */
 public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFileResponse> {
 

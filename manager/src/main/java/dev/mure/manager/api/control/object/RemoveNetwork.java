@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Removes a network that nothing is in: no service by its spec, and no task that runs or may have to start again. A revision that no
- * task runs does not hold it, but no rollback leads there any more. While tasks of removed services are still
- * stopping in it, it is only marked as superseded, which hides it and frees its name.
+ * Removes a network that is unused: no service's spec refers to it, and no task in it is running or may have to
+ * restart. A revision without tasks does not prevent the removal, but is no longer a valid rollback target. While tasks
+ * of removed services are still stopping in the network, it is only marked as superseded, which hides it and frees its
+ * name.
  */
 public record RemoveNetwork(String reference) implements Decision<RemoveNetworkResponse> {
 
@@ -45,7 +46,7 @@ public record RemoveNetwork(String reference) implements Decision<RemoveNetworkR
                 .toList();
     }
 
-    /** Whether nothing is in it but tasks of removed services, which are told to stop. */
+    /** True if the network is used only by removed services whose tasks are still stopping. */
     public static boolean waitsForStops(ClusterState state, String reference) {
         try {
             List<Service> users = users(state, ObjectLookup.object(state, KindCase.NETWORK, reference));

@@ -26,8 +26,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Has the nodes of a volume delete it. Old tasks that used it go first, or their containers would keep it: they are kept only to be looked
- * at.
+ * Requests that the nodes holding a volume delete it. Old tasks that used the volume are removed first, because their
+ * containers would keep it in use; they are retained only as history.
  */
 public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse> {
 
@@ -61,7 +61,10 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
                 .build());
     }
 
-    /** By its spec, or by a task: that may have a volume of its own, or wait for its update. */
+    /**
+     * True if the service's spec or one of its tasks uses the volume. A task may have its own volume, or may not be
+     * updated yet.
+     */
     private static boolean uses(ClusterState state, Service service, String volume) {
         return state.revision(service.getId(), service.getRevision())
                 .filter(revision -> LocalVolumes.uses(revision.getTask(), volume))
@@ -72,7 +75,10 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
                         .anyMatch(task -> LocalVolumes.uses(ExpandedSpec.of(state, task), volume));
     }
 
-    /** The last task of a slot that ended for good says that the slot is not to be filled again. */
+    /**
+     * True if the task is retained only as history. Excludes the last task of a permanently finished slot, which
+     * records that the slot must not be filled again.
+     */
     private static boolean isHistory(ClusterState state, Task task) {
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
         return !TaskStates.wanted(task) && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE

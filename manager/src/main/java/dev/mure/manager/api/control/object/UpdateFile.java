@@ -32,9 +32,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Gives a secret or config new content: another version of the same name, and an update of each service whose spec refers to an older one.
- * Content that it has already makes no new version, but services that went back to an older one are moved all the same. Labels alone change
- * the version that is there and concern no service. Not a record, whose text would have what is in it.
+ * Updates the content of a secret or config: creates a new version under the same name, and updates each service whose
+ * spec refers to an older version. Identical content creates no new version, but services that were rolled back to an
+ * older one are still updated. A change of labels alone modifies the current version and affects no service. Not a
+ * record, because a record's {@code toString} would expose the content.
  */
 public final class UpdateFile implements Decision<UpdateFileResponse> {
 
@@ -110,7 +111,7 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
         return object.hasSecret() ? object.getSecret() : object.getConfig();
     }
 
-    /** When the name was first given. */
+    /** Returns the creation time of the first version with this name. */
     static Timestamp firstCreatedAt(NamedObject object) {
         FileVersion version = version(object);
         return version.hasFirstCreatedAt() ? version.getFirstCreatedAt() : object.getMeta().getCreatedAt();

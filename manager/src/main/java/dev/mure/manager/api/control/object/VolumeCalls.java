@@ -4,7 +4,7 @@ import dev.mure.manager.api.control.ControlMethods;
 
 import dev.mure.v1.ControlGrpc;
 
-/** Where the data of services is. */
+/** Handles the Control API calls for volumes. */
 public final class VolumeCalls implements ControlMethods.Subject {
 
     @Override

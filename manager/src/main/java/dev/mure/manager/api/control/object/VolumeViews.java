@@ -18,7 +18,7 @@ import dev.mure.v1.VolumeNode;
 import dev.mure.v1.VolumeView;
 import java.util.Optional;
 
-/** What a user is shown of volumes. */
+/** Builds the API views of volumes. */
 public final class VolumeViews {
 
     private final ClusterState state;
@@ -27,7 +27,7 @@ public final class VolumeViews {
         this.state = state;
     }
 
-    /** The volume of that name. */
+    /** Returns the volume with this name. */
     static NamedObject find(ClusterState state, String name) throws RejectedException {
         Optional<NamedObject> found = state.objectNamed(NamedObject.KindCase.VOLUME, name);
         if (found.isEmpty()) {
@@ -67,7 +67,7 @@ public final class VolumeViews {
                 .build();
     }
 
-    /** What went with a node; services that are gone miss nothing. */
+    /** Describes a volume that was lost with a node. Slots of removed services are omitted. */
     public VolumeGone gone(NamedObject volume, String nodeId) {
         return VolumeGone.newBuilder()
                 .setName(volume.getName())
@@ -82,7 +82,7 @@ public final class VolumeViews {
                 .build();
     }
 
-    /** A service that is gone has only its id. */
+    /** Falls back to the service id if the service no longer exists. */
     private String name(SlotKey slot) {
         return state.service(slot.getServiceId()).map(Service::getName).orElse(slot.getServiceId()) + '.'
                 + slot.getSlot();

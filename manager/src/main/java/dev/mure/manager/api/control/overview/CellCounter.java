@@ -4,10 +4,10 @@ import dev.mure.v1.Cell;
 import dev.mure.v1.Cells;
 import java.util.List;
 
-/** Counts cells. */
+/** Counts the cells of an overview by status. */
 final class CellCounter {
 
-    /** More are drawn as a bar. */
+    /** Above this number, cells are drawn as a bar instead of individually. */
     private static final int MOST_EACH = 24;
 
     private CellCounter() {}

@@ -23,13 +23,17 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clients that watch the whole cluster. All wake at the same beat; the first makes the overview, and each is told in what that differs from the
- * last one that it got. So nothing is queued for a slow one, writes wake nobody, and without watchers nothing is done or kept.
+ * Streams the cluster overview to clients. All watchers wake at the same interval; the first one builds the overview,
+ * and each one sends the difference from the last overview that its client received. Nothing is queued for a slow
+ * client, writes wake no watcher, and without watchers nothing is computed or cached.
  */
 public final class ClusterWatches implements ControlMethods.Subject, AutoCloseable {
 
     public static final Duration BEAT = Duration.ofSeconds(1);
-    /** For a leader to confirm the first picture. Better an older one than none: the next comes soon. */
+    /**
+     * Maximum wait for a leader to confirm the first snapshot. A stale snapshot is better than none, and the next one
+     * follows soon.
+     */
     private static final Duration LEADER_WAIT = Duration.ofMillis(300);
 
     private final String selfId;
@@ -43,9 +47,9 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
     private Deadline nextBeat = Deadline.in(Duration.ZERO);
 
     /**
-     * Those of one manager.
+     * Creates the handler.
      *
-     * @param beat time between two looks
+     * @param interval the time between two refreshes
      */
     public ClusterWatches(String selfId, ClusterReads reads, KnownLeader leadership, Quorum quorum, Duration beat) {
         this.selfId = selfId;
@@ -60,7 +64,7 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
         methods.add(ControlGrpc.getWatchClusterMethod(), ServerCalls.asyncServerStreamingCall((_, out) -> open(out)));
     }
 
-    /** Begins to send; returns at once. */
+    /** Starts streaming on a new thread, and returns immediately. */
     private void open(StreamObserver<WatchClusterResponse> out) {
         BlockingCall<Void, WatchClusterResponse> client = BlockingCall.answering(out);
         StreamThread.start("cluster-watch", () -> {
@@ -91,7 +95,7 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
         }
     }
 
-    /** Watches that are open. */
+    /** Returns the number of open watches. */
     public synchronized int open() {
         return watchers;
     }
@@ -113,18 +117,22 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
         throw Status.UNAVAILABLE.withDescription("this manager is stopping; watch at another").asException();
     }
 
-    /** So that who has just changed something sees it. */
+    /** Waits for a linearizable read, so that a client sees its own recent writes. */
     private void catchUp() throws InterruptedException {
         try {
             ClusterState _ = reads.linearizable(LEADER_WAIT);
         } catch (StatusException e) {
-            // The messages say it when nobody leads.
+            // Best effort: the messages report it if there is no leader.
         }
     }
 
     private record Look(Overview overview, Deadline next) {}
 
-    /** @param first of a watcher, who does not wait for the beat */
+    /**
+     * Returns the shared overview, refreshing it if that is due.
+     *
+     * @param first true for a watcher's first message, which forces a refresh
+     */
     private synchronized Look look(boolean first) {
         boolean due = nextBeat.isOver();
         if (due) {
@@ -138,7 +146,7 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
         return new Look(newest, nextBeat);
     }
 
-    /** Ends all watches: their clients may go on at another manager. */
+    /** Closes all watches; their clients can resume at another manager. */
     @Override
     public void close() {
         closed.countDown();

@@ -26,37 +26,43 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The cluster at a glance, at one moment. A value: the next one is made of this one, and only the tasks of those services are looked at
- * of which something has changed.
+ * An immutable summary of the cluster at one moment. Each overview is derived from the previous one, and rescans only
+ * the tasks of services that have changed.
  */
 final class Overview {
 
-    /** Troubles also change with the time, and with the room that other services leave. */
+    /**
+     * Cache lifetime for a service that has not converged. Its problems also change with time, and with the capacity
+     * that other services leave.
+     */
     private static final long TROUBLED_MILLIS = 5_000;
-    /** So does, rarely, what seems to be at rest: a successor that is prepared elsewhere becomes slow. */
+    /**
+     * Cache lifetime for a converged service. Even its summary changes occasionally: a replacement that is being
+     * prepared on another node becomes slow.
+     */
     private static final long AT_REST_MILLIS = 30_000;
 
     static final Overview NONE = new Overview(ClusterState.empty(), 0, Map.of(), List.of(),
             ClusterSummary.getDefaultInstance());
 
     /**
-     * What only this manager knows.
+     * This manager's local view of the managers.
      *
-     * @param leaderId empty if it knows none
+     * @param leaderId empty if no leader is known
      */
     record Managers(String selfId, String leaderId, ManagerObservations seen) {}
 
     /**
-     * What was found of a service.
+     * The cached summary of a service.
      *
-     * @param byNode its cells by the ids of their nodes
-     * @param goodUntilMillis state time up to which it holds, unless the service or a node changes
+     * @param byNode the service's cells by node id
+     * @param validUntilMillis the state time at which the entry expires, unless the service or a node changes earlier
      */
     private record Found(ServiceSummary summary, Map<String, List<Cell>> byNode, long goodUntilMillis) {}
 
     private final ClusterState state;
     private final long nowMillis;
-    /** By id, in the order of the names. */
+    /** Keyed by id, ordered by name. */
     private final Map<String, Found> services;
     private final List<NodeSummary> nodes;
     private final ClusterSummary cluster;
@@ -78,12 +84,12 @@ final class Overview {
         return nowMillis;
     }
 
-    /** By name. */
+    /** Returns the services, ordered by name. */
     List<ServiceSummary> services() {
         return listed(services);
     }
 
-    /** By name. */
+    /** Returns the nodes, ordered by name. */
     List<NodeSummary> nodes() {
         return nodes;
     }
@@ -92,7 +98,7 @@ final class Overview {
         return cluster;
     }
 
-    /** A service that was removed is worth a row only if it does not go. */
+    /** A removed service is listed only if its removal is stuck. */
     private static List<ServiceSummary> listed(Map<String, Found> services) {
         return services.values()
                 .stream()
@@ -101,11 +107,12 @@ final class Overview {
                 .toList();
     }
 
-    /** That of a later moment. */
+    /** Returns the overview of a later state. */
     Overview at(ClusterState next, long nextMillis, Managers managers) {
         Explanations explanations = new Explanations(next, nextMillis, managers.seen);
         ServiceSummaries summaries = new ServiceSummaries(next, nextMillis, explanations);
-        // Most services have a task on any node, or might have.
+        // Any node change invalidates all cached summaries, because most services have or could have a task on any
+        // node.
         boolean sameAround = next.hasNodesOf(state) && next.hasObjectsOf(state);
         Map<String, Found> found = new LinkedHashMap<>();
         Map<String, List<Cell>> cells = new HashMap<>();

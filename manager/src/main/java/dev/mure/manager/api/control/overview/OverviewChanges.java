@@ -12,17 +12,17 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/** What a client has to be told that knows one overview and is to know another. */
+/** Computes the messages that update a client from one overview to the next. */
 final class OverviewChanges {
 
     private final List<WatchClusterResponse.Builder> messages =
             new ArrayList<>(List.of(WatchClusterResponse.newBuilder()));
-    /** Of the last message. */
+    /** The size of the last message so far. */
     private int bytes;
 
     private OverviewChanges() {}
 
-    /** At least one message. */
+    /** Returns the difference as one or more messages. */
     static List<WatchClusterResponse> between(Overview known, Overview next) {
         OverviewChanges changes = new OverviewChanges();
         WatchClusterResponse.Builder first = changes.messages.getFirst().setWhole(known.equals(Overview.NONE));
@@ -36,7 +36,7 @@ final class OverviewChanges {
         return changes.messages.stream().map(WatchClusterResponse.Builder::build).toList();
     }
 
-    /** Adds those that are new or differ; returns the ids of those that are gone. */
+    /** Adds the summaries that are new or changed, and returns the ids of the removed ones. */
     private <S extends Message> Iterable<String> add(List<S> known, List<S> next, Function<S, String> id,
             BiConsumer<WatchClusterResponse.Builder, S> adder) {
         Map<String, S> left = new LinkedHashMap<>();

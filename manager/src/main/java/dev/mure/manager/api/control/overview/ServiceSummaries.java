@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 
-/** Services at a glance, at one moment. */
+/** Builds the summaries of services at one moment. */
 public final class ServiceSummaries {
 
     private static final int MOST_WAITS = 3;
@@ -40,10 +40,10 @@ public final class ServiceSummaries {
     private final TaskCells cells;
 
     /**
-     * Those of one moment.
+     * Creates a builder for one state.
      *
      * @param nowMillis the state clock
-     * @param explanations of the same
+     * @param explanations the explanations for the same state and time
      */
     public ServiceSummaries(ClusterState state, long nowMillis, Explanations explanations) {
         this.state = state;
@@ -56,7 +56,9 @@ public final class ServiceSummaries {
         return of(service, (_, _) -> {});
     }
 
-    /** @param onNode is told the cells that nodes get, each with the id of its node */
+    /**
+     * @param onNode called with the node id and cell of each task that is shown on a node
+     */
     ServiceSummary of(Service service, BiConsumer<String, Cell> onNode) {
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseGet(TaskSpec::getDefaultInstance);
         ServiceSummary.Builder summary = ServiceSummary.newBuilder()
@@ -83,13 +85,15 @@ public final class ServiceSummaries {
             summary.addAllOffered(offered(service, open, summary.getDesired()));
         }
         boolean moves = open.isPresent() || summary.getCells().getStarting() > 0
-        // The runs of a job wait for each other.
+        // Waiting is normal for a job, whose runs queue behind each other.
                 || (summary.getCells().getWaiting() > 0 && !service.hasJob());
         return summary.setGroup(group(summary.getExplanation(), moves ? Group.GROUP_ROLLING_OUT : Group.GROUP_RUNS))
                 .build();
     }
 
-    /** @param otherwise where nothing needs anybody */
+    /**
+     * @param fallback the group to use if the explanation needs no attention
+     */
     static Group group(Explanation mostUrgent, Group otherwise) {
         return switch (mostUrgent.getUrgency()) {
             case URGENCY_BROKEN -> Group.GROUP_BROKEN;

@@ -1,4 +1,4 @@
-/** The cluster at a glance: summaries of services and nodes, made once for all who watch and only where something changed. */
+/** The cluster overview: summaries of services and nodes, computed once for all watchers and updated incrementally. */
 @NullMarked
 package dev.mure.manager.api.control.overview;
 

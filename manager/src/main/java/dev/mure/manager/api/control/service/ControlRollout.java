@@ -25,7 +25,7 @@ import dev.mure.v1.StepRollout;
 import java.util.List;
 import java.util.Optional;
 
-/** Steers the rollout of a service as a user says. */
+/** Applies a user's control action to the rollout of a service. */
 record ControlRollout(ControlRolloutRequest request) implements Decision<ControlRolloutResponse> {
 
     @Override

@@ -24,9 +24,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes a service with its first revision; the planners make its tasks.
+ * Creates a service with its first revision; the planners create its tasks.
  *
- * @param sent present if the request came through Docker's API
+ * @param sent present if the request came through the Docker API
  */
 public record CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image, Optional<SentSpec> sent)
         implements

@@ -18,14 +18,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Has a container engine look up in the registry which image exactly a tag means: one of those that may run the service, for they have its
- * image if it came from no registry. Managers need no way to registries of their own.
+ * Resolves an image tag to a digest by having a container engine query the registry. Uses a node that may run the
+ * service, because such a node has the image even if it came from no registry. Managers therefore need no registry
+ * access of their own.
  */
 final class ImageLookup {
 
-    /** Of the build that first answers questions. */
+    /** The feature level from which agents respond to queries. */
     private static final int ANSWERING = 4;
-    /** Engines themselves give up after 25 s. */
+    /** Engines themselves time out after 25 s. */
     private static final Duration LONGEST = Duration.ofSeconds(8);
     private static final int MAX_AGENTS = 2;
 
@@ -36,11 +37,11 @@ final class ImageLookup {
     }
 
     /**
-     * What came of it.
+     * The result of a lookup.
      *
-     * @param digest {@code sha256:…}; empty where the image goes by its name
-     * @param trouble why nothing is known; empty if something is
-     * @param byRegistry whether another engine would hear the same
+     * @param digest {@code sha256:…}; empty if the image is referenced by name only
+     * @param error the reason why the lookup failed; empty on success
+     * @param rejectedByRegistry true if the registry rejected the image, so that another engine would fail too
      */
     private record Outcome(String digest, String trouble, boolean byRegistry) {
 
@@ -48,11 +49,11 @@ final class ImageLookup {
     }
 
     /**
-     * Looks up the image of a task.
+     * Resolves the image of a task.
      *
-     * @param login for its registry; empty: the node's own
-     * @param timeLeft that the caller gives; a half of it is left for what comes after
-     * @throws RejectedException if the registry gives it to nobody
+     * @param login the credentials for its registry; empty to use the node's own
+     * @param timeLeft the caller's remaining time, half of which is reserved for later steps
+     * @throws RejectedException if the registry rejects the image
      */
     ResolvedImage find(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws RejectedException, InterruptedException {
@@ -70,10 +71,10 @@ final class ImageLookup {
     }
 
     /**
-     * Looks up a tag as a swarm's nodes do when they start a task: a failure is no reason to refuse.
+     * Resolves a tag as Swarm nodes do when they start a task: a failure does not reject the request.
      *
-     * @param pinned the digest that stays if the lookup fails; empty if there is none
-     * @return an empty digest, as opposed to none, for an image that came from no registry
+     * @param pinned the digest to keep if the lookup fails; empty if there is none
+     * @return an empty digest, as opposed to an absent one, for an image that came from no registry
      */
     ResolvedImage refresh(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, String pinned,
             Duration timeLeft) throws InterruptedException {
@@ -88,9 +89,9 @@ final class ImageLookup {
     }
 
     /**
-     * The digest alone; empty where the image goes by its name.
+     * Returns only the digest; empty if the image is referenced by name only.
      *
-     * @throws RejectedException if nobody can say it
+     * @throws RejectedException if the lookup fails
      */
     String digest(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws RejectedException, InterruptedException {

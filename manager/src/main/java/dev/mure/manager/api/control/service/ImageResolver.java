@@ -47,8 +47,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Looks up the images of requests that ask for it, before they are decided: the leader's thread waits for no registry. It is done where this
- * manager leads, whose own state is new enough to know whom to ask.
+ * Resolves the images of requests that need it before they are decided, so that the leader thread never waits for a
+ * registry. Runs on the leader, whose local state is recent enough to choose the agents to query.
  */
 public final class ImageResolver {
 
@@ -77,7 +77,7 @@ public final class ImageResolver {
         ResolvedImage image = lookUp
                 ? find(wanted, request.getImageDigest())
                 : lookup.refresh(state, wanted.task(), wanted.login(), "", LeaderForwarding.timeLeft());
-        // An imported service is known to run on its nodes.
+        // An imported service is known to run on its nodes, so skip the check.
         return request.hasArrival() ? image : inspect(wanted, image, "", survey(state), SERVICE_OVERRIDE);
     }
 
@@ -100,7 +100,7 @@ public final class ImageResolver {
         Service service = ObjectLookup.service(state, request.getService());
         Optional<Revision> next = newRevision(state, service, request, given);
         if (next.isEmpty() && (!lookUp || given.digest().isPresent())) {
-            // Scaling and the like must work without a registry.
+            // Scaling and similar updates must work without a registry.
             return given;
         }
         String name = request.getSpec().getTask().getContainer().getImage();
@@ -119,10 +119,13 @@ public final class ImageResolver {
         return inspect(wanted, image, kept, survey(state), SERVICE_OVERRIDE);
     }
 
-    /** The revision that the update would create without a lookup. One that will be refused creates none. */
+    /**
+     * Returns the revision that the update would create without a lookup; empty if it creates none or would be
+     * rejected.
+     */
     private static Optional<Revision> newRevision(ClusterState state, Service service, UpdateServiceRequest request,
             ResolvedImage given) {
-        // This state may be a moment behind the one that the client has read.
+        // Skip the version checks: this state may be slightly behind the one that the client has read.
         UpdateServiceRequest trial =
                 request.toBuilder().setSpecVersion(service.getSpecVersion()).clearIfRevision().build();
         try {
@@ -137,7 +140,10 @@ public final class ImageResolver {
         }
     }
 
-    /** By service; all at the same time, for some registries take seconds. */
+    /**
+     * Resolves a stack's images, keyed by service name. The lookups run concurrently, because some registries take
+     * seconds.
+     */
     public Map<String, ResolvedImage> of(DeployStackRequest request) throws RejectedException, InterruptedException {
         ClusterState state = reads.stale();
         if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_UNSPECIFIED
@@ -237,7 +243,9 @@ public final class ImageResolver {
         return new ImageRequest(state, spec, login, current);
     }
 
-    /** @param digest what the client has found by itself; may be empty */
+    /**
+     * @param digest the digest that the client has resolved itself; may be empty
+     */
     private ResolvedImage find(ImageRequest wanted, String digest) throws RejectedException, InterruptedException {
         return digest.isEmpty()
                 ? lookup.find(wanted.state(), wanted.task(), wanted.login(), LeaderForwarding.timeLeft())

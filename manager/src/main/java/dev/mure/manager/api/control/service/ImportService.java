@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Makes a service that is to take over from one of a Docker Swarm: held, and with each slot where the swarm has it. */
+/**
+ * Creates a service that will take over from a Docker Swarm service: in the HELD phase, and with each slot on the node
+ * where the swarm runs it.
+ */
 public record ImportService(CreateService creation, Arrival arrival) implements Decision<CreateServiceResponse> {
 
     private static final Pattern SWARM_ID = Pattern.compile("[a-z0-9]{1,64}");

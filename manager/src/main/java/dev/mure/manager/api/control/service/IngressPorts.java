@@ -19,17 +19,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Sees to it that every node can open the ports of a service: no other one has them. As Docker does, a port that every node answers on is no
- * port of a task's own node as well, while the scheduler keeps tasks apart that want the same port of their nodes.
+ * Validates and assigns a service's published ports, so that every node can open them without conflicting with another
+ * service. As in Docker, an ingress port cannot also be a host port of a task. Conflicts between the host ports of
+ * tasks are left to the scheduler.
  */
 final class IngressPorts {
 
-    /** Docker's range for those that nobody chose. */
+    /** Docker's range for automatically assigned ports. */
     private static final int FIRST_FREE = 30_000;
     private static final int LAST_FREE = 32_767;
 
     private final PortClaims claims = new PortClaims();
-    /** What other programs of nodes have. */
+    /** Ports that other processes on the nodes are using. */
     private final Set<HostPort> others = new HashSet<>();
 
     private final Map<Integer, String> ofMure;
@@ -48,10 +49,11 @@ final class IngressPorts {
     }
 
     /**
-     * The spec with a number for each port that every node answers on. One that is left open stays what it was.
+     * Returns the spec with a number for each ingress port. A port without a number keeps the one that it was assigned
+     * before.
      *
-     * @param serviceId of the service that the spec is for
-     * @throws RejectedException if another service has one of its ports
+     * @param serviceId the id of the spec's service
+     * @throws RejectedException if another service has one of the ports
      */
     static ServiceSpec settle(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (spec.getEndpoint().getPortsCount() == 0 && spec.getTask().getPortsCount() == 0) {
@@ -71,7 +73,10 @@ final class IngressPorts {
         return ports.numbered(spec, before);
     }
 
-    /** What a service has already it may keep: earlier versions gave it out. */
+    /**
+     * Rejects ports that Mure itself uses. A service may keep one that it already has, because earlier versions allowed
+     * them.
+     */
     private void refuseThoseOfMure(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         Set<HostPort> had = new HashSet<>();
         state.service(serviceId).ifPresent(service -> {
@@ -93,7 +98,10 @@ final class IngressPorts {
         }
     }
 
-    /** Who has a port that tasks with that spec would open on their nodes; empty if none is taken on every node. */
+    /**
+     * Describes the conflict if one of the task spec's host ports is another service's ingress port; empty if there is
+     * none.
+     */
     static Optional<String> taken(ClusterState state, String serviceId, TaskSpec task) {
         return task.getPortsCount() == 0
                 ? Optional.empty()

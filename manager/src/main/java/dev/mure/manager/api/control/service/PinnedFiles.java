@@ -12,15 +12,15 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.SecretReference;
 import dev.mure.v1.ServiceSpec;
 
-/** The secrets and configs of a spec by their versions, so that a revision means the same for ever. */
+/** Pins a spec's secrets and configs to specific versions, so that the content of a revision never changes. */
 public final class PinnedFiles {
 
     private PinnedFiles() {}
 
     /**
-     * A spec that names versions where it named none.
+     * Returns the spec with a version id for every reference.
      *
-     * @throws RejectedException if something that it refers to does not exist
+     * @throws RejectedException if a referenced secret or config does not exist
      */
     public static ServiceSpec pin(ClusterState state, ServiceSpec spec) throws RejectedException {
         ContainerSpec container = spec.getTask().getContainer();
@@ -57,7 +57,7 @@ public final class PinnedFiles {
         return found;
     }
 
-    /** The spec with another version in the place of each that it has of a secret or config. */
+    /** Returns the spec with all references to the named secret or config changed to another version. */
     public static ServiceSpec move(ServiceSpec spec, KindCase kind, String name, String id) {
         if (FileReference.in(spec.getTask()).noneMatch(reference -> reference.isOf(kind, name))) {
             return spec;

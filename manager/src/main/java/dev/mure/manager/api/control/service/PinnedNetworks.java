@@ -23,16 +23,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The networks of a spec by their ids, and by which names services are found there. */
+/** Pins a spec's networks to their ids, and checks the names and aliases under which services are resolved in them. */
 public final class PinnedNetworks {
 
     private PinnedNetworks() {}
 
     /**
-     * A spec that has ids where it had names.
+     * Returns the spec with network names replaced by ids.
      *
-     * @param serviceId of the service that the spec is for
-     * @throws RejectedException if there is no such network, or another service has one of its names there
+     * @param serviceId the id of the spec's service
+     * @throws RejectedException if a network does not exist, or a name or alias conflicts with another service's in
+     *     that network
      */
     static ServiceSpec pin(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (TaskNetworks.of(spec.getTask()).isEmpty()) {
@@ -62,7 +63,10 @@ public final class PinnedNetworks {
         return pinned.build();
     }
 
-    /** Whoever comes too late would be found without one, and not know it. */
+    /**
+     * Rejects the spec if the network has no virtual IP left. Otherwise the service would silently be resolved without
+     * one.
+     */
     private static void requireVirtualIp(ClusterState state, String serviceId, ServiceSpec spec, NamedObject network)
             throws RejectedException {
         int most = NetworkLayouts.parts(network.getNetwork()).map(SubnetLayout::services).orElse(0);
@@ -78,7 +82,10 @@ public final class PinnedNetworks {
         }
     }
 
-    /** Which service of the same network would not be found by its name any more, or hides this one. */
+    /**
+     * Describes the conflict if one of this service's aliases would shadow another service in the same network, or the
+     * reverse.
+     */
     static Optional<String> hidden(ClusterState state, String serviceId, String name, TaskSpec spec) {
         for (NetworkAttachment network : spec.getNetworksList()) {
             for (Service other : state.services()) {
@@ -127,7 +134,7 @@ public final class PinnedNetworks {
         return warnings;
     }
 
-    /** The spec with names where it has ids, for people. */
+    /** Returns the spec with network ids replaced by human-readable names. */
     public static ServiceSpec named(ClusterState state, ServiceSpec spec) {
         if (spec.getTask().getNetworksCount() == 0) {
             return spec;

@@ -11,7 +11,10 @@ import dev.mure.v1.TaskView;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A service for those who show it: all that they draw, and in what that differs from what they have. */
+/**
+ * Builds a service's progress for clients that display it: the full snapshot, and the difference from the last one
+ * sent.
+ */
 final class ProgressChanges {
 
     private ProgressChanges() {}
@@ -21,7 +24,7 @@ final class ProgressChanges {
                 .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagerObservations.ALL))
                         .of(service));
         state.rollout(service.getId()).ifPresent(rollout -> {
-            // They grow with the service, and would be sent twice with each step.
+            // The slot lists grow with the service, and would be sent twice with each step.
             progress.getServiceBuilder().getRolloutBuilder().clearSlots();
             progress.getRolloutBuilder().getRolloutBuilder().clearSlots();
             progress.setCourse(RolloutTimelines.of(state, service, rollout, nowMillis));
@@ -29,7 +32,7 @@ final class ProgressChanges {
         return progress.build();
     }
 
-    /** Has nothing but `partial` if they are alike. */
+    /** Returns the difference; only {@code partial} is set if both are equal. */
     static ServiceProgress between(ServiceProgress known, ServiceProgress next) {
         ServiceProgress.Builder changes = ServiceProgress.newBuilder().setPartial(true);
         if (!next.getService().equals(known.getService())) {

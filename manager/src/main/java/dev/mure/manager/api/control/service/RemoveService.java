@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Marks a service as removed, which frees its name at once, and wants its tasks removed. More than a few hundred are
- * left to the planners, who take a removed service's tasks away in slices.
+ * Marks a service as removed, which frees its name immediately, and sets its tasks' desired state to REMOVE. Tasks
+ * beyond the first few hundred are left to the planners, which remove them in batches.
  */
 public record RemoveService(String reference) implements Decision<RemoveServiceResponse> {
 

@@ -11,10 +11,10 @@ import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Optional;
 
-/** The login that a request brings for the registry of its image. */
+/** The registry credentials that a request supplies for its image. */
 public record RequestLogin(Optional<RegistryLogin> login) {
 
-    /** The change that keeps it with the service. */
+    /** Returns the mutations that store the credentials with the service. */
     public List<Mutation> kept(String serviceId) {
         return login.map(given -> List.of(ServiceLogins.put(serviceId, given))).orElse(List.of());
     }

@@ -10,15 +10,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Which image exactly a tag means, as far as it was looked up.
+ * The result of resolving an image tag.
  *
- * @param digest {@code sha256:…}; empty where it goes by its name
- * @param warnings for the user, one line each
- * @param details what the image declares; empty if nobody was asked or could tell
+ * @param digest {@code sha256:…}; empty if the image is referenced by name only
+ * @param warnings warnings for the user, one line each
+ * @param details the platforms and volumes that the image declares; empty if they were not queried or no agent reported
+ *     them
  */
 public record ResolvedImage(Optional<String> digest, List<String> warnings, Optional<ImageDetails> details) {
 
-    /** Nobody asked for it, or there is nothing to be looked up. */
+    /** No lookup was requested, or there is nothing to resolve. */
     public static final ResolvedImage NONE = new ResolvedImage(Optional.empty(), List.of());
 
     public ResolvedImage(Optional<String> digest, List<String> warnings) {
@@ -29,7 +30,10 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
         return new ResolvedImage(Optional.empty(), List.of(line));
     }
 
-    /** Adds the details to a new revision. Without fresh ones, those of the current revision stay if its image does. */
+    /**
+     * Adds the details to a new revision. Without fresh details, the current revision's are kept if the image is
+     * unchanged.
+     */
     Revision describe(Revision next, Optional<Revision> current, ImageChoice choice) {
         return details.or(() -> current
                 .filter(known -> known.hasImageDetails() && hasSameImage(known, next.getTask(), next.getImageDigest())
@@ -44,7 +48,10 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
                 && ImageName.same(revision.getTask().getContainer().getImage(), task.getContainer().getImage());
     }
 
-    /** The revision with further platforms, if its image has since been built on other nodes. Narrowing would remove tasks that run. */
+    /**
+     * Returns the revision with additional platforms, if its image has since been built on other nodes. Platforms are
+     * never removed, because that would evict running tasks.
+     */
     Optional<Revision> widen(Revision current) {
         return details.filter(_ -> current.getImageDigest().isEmpty())
                 .map(found -> ImageDetailsQuery.merge(current.getImageDetails(), found))

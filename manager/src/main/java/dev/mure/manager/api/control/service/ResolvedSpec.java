@@ -7,23 +7,25 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import java.util.Optional;
 
-/** What a user asks for, with everything that depends on what else there is in the cluster. */
+/** Resolves the parts of a user's spec that depend on the cluster state. */
 final class ResolvedSpec {
 
     private ResolvedSpec() {}
 
     /**
-     * The spec with ids of its secrets, configs and networks, and with a number for each published port.
+     * Returns the spec with the ids of its secrets, configs and networks, and with a number for each published port.
      *
-     * @param serviceId of the service that the spec is for
-     * @throws RejectedException if something that it refers to is not there, or somebody has what it asks for
+     * @param serviceId the id of the spec's service
+     * @throws RejectedException if a referenced object does not exist, or a requested port or name is taken
      */
     static ServiceSpec of(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         return IngressPorts.settle(state, serviceId,
                 PinnedNetworks.pin(state, serviceId, PinnedFiles.pin(state, spec)));
     }
 
-    /** @throws RejectedException if a volume has other options than are asked for now */
+    /**
+     * @throws RejectedException if an existing volume has other options than the requested ones
+     */
     static void requireVolumes(ClusterState state, TaskSpec before, TaskSpec after) throws RejectedException {
         Optional<String> conflict = VolumeOptionConflicts.conflict(state, before, after);
         if (conflict.isPresent()) {

@@ -20,8 +20,8 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Whether the cluster still has what an older revision needs: since it was the current one, labels and nodes
- * may have gone, and other services may have taken its ports.
+ * Checks that the cluster can still run an older revision. Since it was current, labels and nodes may have been
+ * removed, and other services may have taken its ports.
  */
 final class RevisionRequirements {
 
@@ -38,9 +38,9 @@ final class RevisionRequirements {
     }
 
     /**
-     * Checks it.
+     * Checks all requirements of the revision.
      *
-     * @throws RejectedException with what is missing
+     * @throws RejectedException with the first requirement that is not met
      */
     static void require(ClusterState state, Service service, Revision revision) throws RejectedException {
         Optional<String> missing = new RevisionRequirements(state, service, revision).missing();
@@ -87,7 +87,7 @@ final class RevisionRequirements {
         return reserved.getNanoCpus() <= node.getNanoCpus() && reserved.getMemoryBytes() <= node.getMemoryBytes();
     }
 
-    /** Who holds its ports if that is so on every node; empty if one of the nodes has them free. */
+    /** Describes a conflict if the host ports are in use on every node; empty if they are free on at least one. */
     private Optional<String> portsTaken(List<Node> nodes) {
         Optional<String> example = Optional.empty();
         for (Node node : nodes) {

@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** What a user is shown of the revisions of a service, the newest first. */
+/** Builds the API views of a service's revisions, newest first. */
 final class RevisionViews {
 
     private RevisionViews() {}

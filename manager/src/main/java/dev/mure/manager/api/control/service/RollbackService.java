@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes an older revision the current one again. Without a number that is the newest one that was seen to work, not merely the one
- * before, and it is checked first that what it needs is still there.
+ * Makes an older revision current again. Without a revision number, the target is the newest stable revision, not
+ * simply the previous one. First checks that the cluster can still run the target.
  */
 public record RollbackService(RollbackServiceRequest request) implements Decision<RollbackServiceResponse> {
 
@@ -58,7 +58,10 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
                         + ObjectLookup.keptRevisions(pending, service) + ") as to_revision (--to)"));
     }
 
-    /** It is the current revision already; a slot that does not run it is the business of the rollout that is there. */
+    /**
+     * Handles a target that is already the current revision. Slots that do not run it yet are left to the existing
+     * rollout.
+     */
     private static DecisionResult<RollbackServiceResponse> stay(ClusterState pending, Service service) throws RejectedException {
         CurrentSpec current = new CurrentSpec(pending, service);
         boolean moved = pending.tasksOfService(service.getId())

@@ -12,7 +12,7 @@ import dev.mure.v1.Service;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Which rollouts a client wants to see: by the name of the service. */
+/** Lists the rollouts that a request selects, ordered by service name. */
 record RolloutQuery(ListRolloutsRequest request) {
 
     ResultPage<RolloutView> run(ClusterState state, long nowMillis) throws RejectedException {

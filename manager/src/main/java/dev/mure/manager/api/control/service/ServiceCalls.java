@@ -20,7 +20,7 @@ import io.grpc.stub.ServerCalls;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/** Services, their revisions, rollouts and tasks. */
+/** Handles the Control API calls for services and their revisions, rollouts and tasks. */
 public final class ServiceCalls implements ControlMethods.Subject {
 
     private final IdSource ids;
@@ -30,11 +30,11 @@ public final class ServiceCalls implements ControlMethods.Subject {
     private final UpdatePlans plans;
 
     /**
-     * Those of one manager.
+     * Creates the handlers.
      *
-     * @param ids for new services
-     * @param stateClock the state clock in milliseconds
-     * @param agents of all managers
+     * @param ids generates the ids of new services
+     * @param stateClock supplies the state clock in milliseconds
+     * @param agents queries agents, whichever manager holds their session
      */
     public ServiceCalls(Forecaster forecasts, ClusterReads reads, IdSource ids, LongSupplier stateClock,
             ServiceWatches watches, AgentQueries agents) {

@@ -10,7 +10,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.ServiceView;
 import java.util.List;
 
-/** Which services a client wants to see. */
+/** Lists the services that match a request's filters. */
 public record ServiceQuery(ListServicesRequest request) {
 
     ResultPage<ServiceView> run(ClusterState state) throws RejectedException {
@@ -34,7 +34,7 @@ public record ServiceQuery(ListServicesRequest request) {
                 || wanted.equals(label.getKey() + '=' + label.getValue()));
     }
 
-    /** Whether one of the prefixes fits; none at all fit everything. */
+    /** True if the string starts with one of the prefixes, or if there are no prefixes. */
     public static boolean anyPrefix(List<String> prefixes, String text) {
         return prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith);
     }

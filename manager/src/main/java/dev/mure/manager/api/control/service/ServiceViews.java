@@ -29,7 +29,7 @@ import dev.mure.v1.TaskView;
 import java.util.List;
 import java.util.Optional;
 
-/** What a user is shown of services and tasks, joined from the objects of one state. */
+/** Builds the API views of services and tasks by joining the objects of one state. */
 public final class ServiceViews {
 
     private final ClusterState state;
@@ -40,7 +40,7 @@ public final class ServiceViews {
         this.troubles = new TaskProblem(state);
     }
 
-    /** The spec as a client would send it. */
+    /** Returns the spec as a client would send it. */
     public ServiceSpec spec(Service service) {
         return StoredSpec.of(service)
                 .setTask(state.currentRevision(service).map(Revision::getTask).orElse(TaskSpec.getDefaultInstance()))
@@ -74,7 +74,7 @@ public final class ServiceViews {
         return view.build();
     }
 
-    /** The service with the task spec of one of its revisions in the place of the current one's. */
+    /** Returns the view with the task spec of the given revision instead of the current one. */
     public ServiceView service(Service service, Revision revision) {
         ServiceView.Builder view = service(service).toBuilder();
         view.getSpecBuilder().setTask(revision.getTask());
@@ -86,14 +86,14 @@ public final class ServiceViews {
         view.clearWarnings().addAllWarnings(AnonymousVolumes.onUpdate(view.getSpec(), revision.getImageDetails()));
     }
 
-    /** The view with what only Docker's API shows. */
+    /** Adds the fields that only the Docker API shows. */
     ServiceView forDocker(Service service, ServiceView view) {
         Optional<Revision> current = state.currentRevision(service);
         DockerServiceView.Builder docker = DockerServiceView.newBuilder()
                 .setCurrent(dockerSpec(spec(service), current, SentFields.of(service, current).fields()));
         PreviousSpec previous = service.getPrevious();
         if (!service.hasPrevious()) {
-            // Older builds recorded none.
+            // Older versions did not record the previous spec.
             Rollback.target(state, service).ifPresent(target -> docker.setPrevious(dockerSpec(
                     StoredSpec.of(service).setTask(target.getTask()).build(), Optional.of(target), List.of())));
         } else if (previous.getNextRevision() == service.getRevision()) {
@@ -115,7 +115,7 @@ public final class ServiceViews {
                 .build();
     }
 
-    /** That of the first slot that has any. */
+    /** Returns the problem of the first slot that has one; empty if there is none. */
     private String trouble(Service service) {
         for (Task task : standing(service)) {
             String trouble = troubles.orError(task);
@@ -135,14 +135,14 @@ public final class ServiceViews {
                 .count();
     }
 
-    /** A global service has a slot for each of its nodes. */
+    /** Returns the desired number of tasks. A global service has one slot for each of its nodes. */
     public int desiredTasks(Service service) {
         return service.hasGlobal()
                 ? Slot.existingOf(state, service.getId()).size()
                 : service.getReplicated().getReplicas();
     }
 
-    /** Those on nodes that are down don't count. */
+    /** Counts the running tasks, excluding those on nodes that are down. */
     public int runningTasks(Service service) {
         return (int) state.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
     }
@@ -180,7 +180,9 @@ public final class ServiceViews {
         return progress.build();
     }
 
-    /** One task per slot, by slot; slots of which every task is to be removed have gone. */
+    /**
+     * Returns the task that represents each slot, in slot order. Slots whose tasks are all being removed are omitted.
+     */
     private List<Task> standing(Service service) {
         return Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream()).toList();
     }

@@ -18,18 +18,20 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One client's watch of one service. Its thread sleeps until somebody wakes it (a change, a client that can take more, a cancelled
- * call), then sends the newest state if that is news and the client is ready for it.
+ * One client's watch of one service. The thread sleeps until it is woken by a state change, by the client becoming
+ * ready, or by cancellation. It then sends the latest state, if that has changed and the client is ready.
  */
 final class ServiceWatch {
 
-    /** Between two messages with changes: nobody sees more. */
+    /** Minimum interval between incremental messages; a user cannot follow faster updates. */
     private static final Duration AT_LEAST = Duration.ofMillis(250);
-    /** So often who shows a service hears that somebody is there, and what time has changed. */
+    /**
+     * Maximum interval between incremental messages, which also serve as keep-alives and carry time-dependent changes.
+     */
     private static final Duration AT_MOST = Duration.ofSeconds(1);
 
     private final ServerCallStreamObserver<ServiceProgress> out;
-    /** Most tasks of a message; 0 = all in one. */
+    /** Maximum number of tasks per message; 0 for no limit. */
     private final int pageSize;
     private final boolean onlyChanges;
     private final Semaphore wakes = new Semaphore(0);
@@ -45,7 +47,7 @@ final class ServiceWatch {
         this.onlyChanges = request.getChanges();
     }
 
-    /** Says what is watched; before {@link #run}. */
+    /** Sets the service to watch. Must be called before {@link #run}. */
     void of(Service service) {
         serviceId = service.getId();
         serviceName = service.getName();
@@ -59,7 +61,10 @@ final class ServiceWatch {
         wakes.release();
     }
 
-    /** The client can take more. That is news only if something was held back: gRPC may say it after each message. */
+    /**
+     * Called when the client can accept more. Wakes the thread only if a message was held back, because gRPC may call
+     * this after every message.
+     */
     void ready() {
         if (heldBack) {
             wake();
@@ -71,7 +76,7 @@ final class ServiceWatch {
         wake();
     }
 
-    /** The manager ends the watch. */
+    /** Ends the watch because the manager is stopping. */
     void stop() {
         stopped = true;
         wake();
@@ -142,7 +147,10 @@ final class ServiceWatch {
         }
     }
 
-    /** The index and the clock move without the service, and the view of the rollout follows from the rest and the clock. */
+    /**
+     * Ignores the index and the clock, which advance independently of the service, and the rollout view, which is
+     * derived from the rest and the clock.
+     */
     private static boolean sameContent(ServiceProgress a, ServiceProgress b) {
         return a.getService().equals(b.getService()) && a.getTasksList().equals(b.getTasksList());
     }

@@ -24,8 +24,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Clients that watch a service: one thread follows the applied state and wakes those whose service changed, each of which has a
- * virtual thread of its own. Nothing is queued; who wakes late sees the newest state.
+ * Manages the watches of services. One thread follows the applied state and wakes the watches whose service has
+ * changed; each watch has its own virtual thread. Nothing is queued: a watch that wakes late sends the latest state.
  */
 public final class ServiceWatches implements AutoCloseable {
 
@@ -52,7 +52,7 @@ public final class ServiceWatches implements AutoCloseable {
         Thread.ofVirtual().name("service-watches").start(this::follow);
     }
 
-    /** Begins a watch; returns at once. */
+    /** Starts a watch on a new thread, and returns immediately. */
     public void open(WatchServiceRequest request, ServerCallStreamObserver<ServiceProgress> out) {
         if (count.incrementAndGet() > mostWatches) {
             count.decrementAndGet();
@@ -63,7 +63,7 @@ public final class ServiceWatches implements AutoCloseable {
             return;
         }
         ServiceWatch watch = new ServiceWatch(out, request);
-        // Both only wake: the caller's thread serves the call's events, so it must not be the one that waits.
+        // Both handlers only wake the watch: the calling thread delivers the call's events, so it must not block.
         out.setOnReadyHandler(watch::ready);
         out.setOnCancelHandler(watch::cancel);
         Duration startLimit = LeaderForwarding.timeLeft();
@@ -118,17 +118,17 @@ public final class ServiceWatches implements AutoCloseable {
         }
     }
 
-    /** A task is lost with its node, without a change of its own. */
+    /** Every node change counts, because a task is lost with its node without changing itself. */
     private static boolean concerns(StateDelta delta, ServiceWatch watch) {
         return delta.restored() || !delta.nodes().isEmpty() || delta.services().contains(watch.serviceId());
     }
 
-    /** Watches that are open. */
+    /** Returns the number of open watches. */
     public int open() {
         return count.get();
     }
 
-    /** Ends all watches: their clients may go on at another manager. */
+    /** Closes all watches; their clients can resume at another manager. */
     @Override
     public void close() {
         closed = true;

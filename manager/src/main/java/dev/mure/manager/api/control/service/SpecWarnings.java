@@ -4,12 +4,12 @@ import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
 
-/** What a spec means that its author may not expect. */
+/** Warns about effects of a spec that its author may not expect. */
 final class SpecWarnings {
 
     private SpecWarnings() {}
 
-    /** One line each. */
+    /** Returns the warnings, one line each. */
     static List<String> of(ServiceSpec spec) {
         return SpecValidation.warnings(spec);
     }

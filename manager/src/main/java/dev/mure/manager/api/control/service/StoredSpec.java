@@ -14,12 +14,15 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import java.util.Optional;
 
-/** Which parts of a spec are stored with the service itself; the task spec is stored with a revision. */
+/**
+ * Converts between a spec and the parts of it that are stored in the service object. The task spec is stored in a
+ * revision.
+ */
 final class StoredSpec {
 
     private StoredSpec() {}
 
-    /** The service with everything that a complete spec says of it but the name and the task spec. */
+    /** Copies everything except the name and the task spec from a complete spec into the service. */
     static Service.Builder into(Service.Builder service, ServiceSpec spec) {
         service.clearLabels()
                 .addAllLabels(spec.getLabelsList())
@@ -44,7 +47,7 @@ final class StoredSpec {
         };
     }
 
-    /** The parts that a service holds; the opposite of {@link #into}. */
+    /** Returns the parts of the spec that the service holds; the inverse of {@link #copyInto}. */
     static ServiceSpec.Builder of(Service service) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder()
                 .setName(service.getName())

@@ -7,26 +7,27 @@ import dev.mure.v1.TaskSpec;
 import java.util.List;
 
 /**
- * The part of a task's spec that no container knows: when managers start it again, and how long agents let it end. A change of it holds at
- * once for what runs already, so it replaces nothing and belongs to no revision, although each has it.
+ * Handles the fields of a task spec that do not affect the container: the restart policy and the stop grace period. A
+ * change to them applies immediately to running tasks, so it replaces no task and creates no revision, although every
+ * revision stores them.
  */
 public final class TaskPolicies {
 
     private TaskPolicies() {}
 
-    /** Whether two tasks are interchangeable but for their policies. */
+    /** True if two task specs are equal except for their policies. */
     public static boolean onlyDiffer(TaskSpec one, TaskSpec other) {
         return with(one, other).equals(other);
     }
 
-    /** The task with the policies of another. */
+    /** Returns the task spec with the policies of another. */
     public static TaskSpec with(TaskSpec task, TaskSpec policies) {
         TaskSpec.Builder changed = task.toBuilder().setRestart(policies.getRestart());
         changed.getContainerBuilder().setStopGracePeriod(policies.getContainer().getStopGracePeriod());
         return changed.build();
     }
 
-    /** Gives the kept revisions the policies of a spec, so that a rollback leaves these as they are. */
+    /** Copies the policies of a spec into all retained revisions, so that a rollback does not change them. */
     static List<Mutation> intoRevisions(ClusterState state, Service service, TaskSpec policies) {
         return state.revisionsOf(service.getId())
                 .stream()

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Which tasks a client wants to see: by service, then slot, the newest first. */
+/** Lists the tasks that match a request's filters, ordered by service, then slot, newest first. */
 record TaskQuery(ListTasksRequest request) {
 
     ResultPage<TaskView> run(ClusterState state, long nowMillis) throws RejectedException {
@@ -41,7 +41,10 @@ record TaskQuery(ListTasksRequest request) {
                 : view;
     }
 
-    /** Services that are being removed still have tasks, and so has nobody: tasks that no manager knew. */
+    /**
+     * Without a filter, includes services that are being removed, which still have tasks, and the empty service id,
+     * which has the tasks that were unknown to the managers.
+     */
     private Stream<PageCursor> services(ClusterState state) throws RejectedException {
         if (request.getServicesCount() == 0) {
             return Stream.concat(state.services().stream().map(TaskQuery::place), Stream.of(PageCursor.of("", "")));

@@ -13,14 +13,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Ports that tasks which run already can't be reached at: some runtimes see to that only when a task starts. */
+/**
+ * Detects new target ports at which running tasks cannot be reached, because some runtimes open ports only when a task
+ * starts.
+ */
 final class UnreachablePorts {
 
     private record Target(boolean udp, int port) {}
 
     private UnreachablePorts() {}
 
-    /** The name of a node with such a task; empty if all of them can stay. */
+    /** Returns the name of a node with such a task; empty if no task has to be replaced. */
     static Optional<String> node(ClusterState state, Service service, ServiceSpec before, ServiceSpec after) {
         return targets(before).containsAll(targets(after))
                 ? Optional.empty()
@@ -46,7 +49,7 @@ final class UnreachablePorts {
         return node.getPortsAtStart() || node.getRuntime().equals("process");
     }
 
-    /** The same for new tasks. */
+    /** Returns the task spec with a forced update, so that its tasks are replaced. */
     static TaskSpec anew(TaskSpec task) {
         return task.toBuilder().setForceUpdate(task.getForceUpdate() + 1).build();
     }

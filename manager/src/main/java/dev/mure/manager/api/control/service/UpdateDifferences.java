@@ -11,16 +11,16 @@ import dev.mure.v1.ServiceSpec;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What an update changes, field by field. */
+/** Computes the changes that an update makes, field by field. */
 public final class UpdateDifferences {
 
     private UpdateDifferences() {}
 
     /**
-     * Those of one update for people, a line each.
+     * Returns the differences of an update as human-readable lines.
      *
-     * @param wanted with ids of secrets, configs and networks
-     * @param mutations of the update
+     * @param requested the new spec, with the ids of its secrets, configs and networks
+     * @param mutations the update's mutations
      */
     public static List<String> of(ClusterState state, Service service, ServiceSpec wanted, List<Mutation> mutations) {
         String before = digest(state, service);
@@ -31,14 +31,14 @@ public final class UpdateDifferences {
                 .toList();
     }
 
-    /** The same for programs. */
+    /** Returns the differences of an update as structured data. */
     static List<Difference> asData(ClusterState state, Service service, ServiceSpec wanted, List<Mutation> mutations) {
         return Stream.concat(ofSpec(state, service, wanted),
                 pushedAnew(mutations).map(revision -> otherImage(digest(state, service), revision.getImageDigest())))
                 .toList();
     }
 
-    /** Those of two revisions of a service, of which either may be the older. */
+    /** Returns the differences between two revisions of a service; either may be the older one. */
     static List<Difference> between(ClusterState state, Revision from, Revision to) {
         boolean otherImage = (from.getTagMoved() || to.getTagMoved())
                 && !from.getImageDigest().equals(to.getImageDigest())
@@ -58,7 +58,7 @@ public final class UpdateDifferences {
                 PinnedNetworks.named(state, SpecDefaults.complete(wanted, before))).stream();
     }
 
-    /** That a tag means another image than before no spec shows. */
+    /** Returns the new revisions whose tag now resolves to another image, a change that no spec shows. */
     private static Stream<Revision> pushedAnew(List<Mutation> mutations) {
         return mutations.stream().map(Mutation::getPutRevision).filter(Revision::getTagMoved);
     }

@@ -25,7 +25,10 @@ import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.util.List;
 import java.util.Locale;
 
-/** Says what an update of a service would do, or a word to its rollout. What would be refused is, for the same reason. */
+/**
+ * Predicts the effect of a service update, a rollback or a rollout control action. A request that would be rejected is
+ * rejected with the same reason.
+ */
 final class UpdatePlans {
 
     private final Forecaster forecasts;

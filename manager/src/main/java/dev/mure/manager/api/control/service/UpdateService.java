@@ -35,12 +35,13 @@ import java.util.Optional;
 /**
  * Replaces the spec of a service.
  *
- * <p>A changed task spec becomes a new revision; the rollout planner begins its rollout and takes over what the one before left
- * half done. Every other update resumes a paused rollout, as Docker does, unless the request says otherwise or merely scales, which says
- * nothing about the update that stopped. A changed policy holds for a rollout that is there as well.
+ * <p>A changed task spec becomes a new revision; the rollout planner starts its rollout and takes over any unfinished
+ * one. Any other update resumes a paused rollout, as in Docker, unless the request opts out or only scales the service,
+ * which is unrelated to the paused update. A changed update policy also applies to a rollout in progress.
  *
- * @param image what was looked up for it; another image than that of the current revision is a change like any other
- * @param keepsRun whether a job continues its run whatever changes; otherwise it does so only for a change of its placement
+ * @param image the resolved image; a digest that differs from the current revision's is a change like any other
+ * @param keepsRun true if a job continues its run regardless of what changes; otherwise it continues only if just its
+ *     placement changes
  */
 public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         boolean keepsRun) implements Decision<UpdateServiceResponse> {
@@ -82,7 +83,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 : change(pending, service, before, after, login, nowMillis);
     }
 
-    /** Somebody changed the service since the client read it. */
+    /** Returns the rejection for a service that was changed since the client read it. */
     static RejectedException outOfSequence(Service service, long version) {
         return new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: service " + service.getName()
                 + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
@@ -107,7 +108,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 "service mode change is not allowed: remove the service and create it again");
     }
 
-    /** The image of a new revision; empty if its first task finds it out. */
+    /** Returns the image digest of a new revision; empty if its first task resolves the digest. */
     private String digest(ServiceSpec before, ServiceSpec after, String present) {
         boolean kept = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_KEEP
                 && ImageName.same(before.getTask().getContainer().getImage(),
@@ -115,7 +116,9 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return image.digest().orElse(kept ? present : "");
     }
 
-    /** @param continuesRun the run of a job that goes on; 0 if none does */
+    /**
+     * @param continuesRun the job run that the revision continues; 0 for none
+     */
     private DecisionResult<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
             RequestLogin login, String digest, long continuesRun, List<String> warnings, long nowMillis) {
         long number = 1 + pending.revisionsOf(service.getId()).stream()
@@ -173,7 +176,10 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 List.of());
     }
 
-    /** The rollout that is there goes on by the new policy, if that is the one it goes by and it is not over. */
+    /**
+     * Applies the new policy to an unfinished rollout, if the policy that the rollout uses (update or rollback) has
+     * changed.
+     */
     private static Optional<Mutation> policyUnderWay(ClusterState pending, Service service, ServiceSpec before,
             ServiceSpec after) {
         return pending.rollout(service.getId())
@@ -196,7 +202,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return ControlRollout.mutationsOf(RolloutControl.resume(state, service, nowMillis));
     }
 
-    /** Of the image that the service runs after the update. */
+    /** Returns the details of the image that the service runs after the update. */
     private ImageDetails details(ClusterState pending, Service service, long revision, List<Mutation> mutations) {
         return image.details().or(() -> pending.revision(service.getId(), revision)
                 .or(() -> mutations.stream().map(Mutation::getPutRevision)
@@ -204,7 +210,10 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .map(Revision::getImageDetails)).orElse(ImageDetails.getDefaultInstance());
     }
 
-    /** An update by another route than Docker's API keeps the record, which still holds for the fields that do not change. */
+    /**
+     * An update that does not come through the Docker API keeps the record, which remains valid for the unchanged
+     * fields.
+     */
     private SentFields sentFields(ClusterState pending, Service service, ServiceSpec after, String digest) {
         if (request.hasSent()) {
             return SentFields.of(pending, request.getSpec(), request.getSent(), after);

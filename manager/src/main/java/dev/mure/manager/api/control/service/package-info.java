@@ -1,4 +1,4 @@
-/** Services, with their revisions, rollouts and tasks. */
+/** The Control API calls for services and their revisions, rollouts and tasks. */
 @NullMarked
 package dev.mure.manager.api.control.service;
 

@@ -23,8 +23,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Checks all that the files of a stack say against the cluster, makes its networks, secrets and configs, and begins to go through its services. One
- * that takes the place of a deployment which was not done yet goes back to where that one began. Not a record, whose text would have secrets in it.
+ * Validates a stack's spec against the cluster, creates its networks, secrets and configs, and starts the rollout of
+ * its services. A deployment that replaces an unfinished one rolls back to the state from before that one. Not a
+ * record, because a record's {@code toString} would expose secrets.
  */
 final class DeployStack implements Decision<DeployStackResponse> {
 
@@ -34,10 +35,10 @@ final class DeployStack implements Decision<DeployStackResponse> {
     private final String author;
 
     /**
-     * A deployment.
+     * Creates the decision for one deployment.
      *
-     * @param images what was looked up, by service
-     * @param author who asks for it
+     * @param images the resolved images, by service name
+     * @param author the caller that requested the deployment
      */
     DeployStack(DeployStackRequest request, Map<String, ResolvedImage> images, IdSource ids, String author) {
         this.request = request;
@@ -77,7 +78,8 @@ final class DeployStack implements Decision<DeployStackResponse> {
         StackStates.lastCompleted(present).ifPresent(next::setPrevious);
         boolean changes = replaces || rollout.getReplacedFileIdsCount() > 0
                 || rollout.getStepsList().stream().anyMatch(ReadySteps::isOpen);
-        // Another order or record is noted too, and that what runs after a rollback is wanted.
+        // Also store the stack if only its dependencies or deployed settings change, or to confirm the state after a
+        // rollback as the desired one.
         if (changes || present.getRollout().getState() != RolloutState.ROLLOUT_STATE_COMPLETED
                 || !StackStates.dependencies(present).equals(StackStates.dependencies(next.build()))
                 || !StackStates.deployed(present).equals(StackStates.deployed(next.build()))) {

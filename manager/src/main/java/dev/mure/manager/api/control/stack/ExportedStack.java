@@ -20,7 +20,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What runs of a stack, by names and without ids, so that it holds in another cluster too. What is in secrets never leaves the managers. */
+/**
+ * Exports the running state of a stack with names instead of ids, so that it can be deployed to another cluster. The
+ * content of secrets never leaves the managers.
+ */
 record ExportedStack(ClusterState state, String name) {
 
     ExportStackResponse answer() throws RejectedException {
@@ -41,7 +44,7 @@ record ExportedStack(ClusterState state, String name) {
         for (Service service : services) {
             ServiceSpec spec = new ServiceViews(state).spec(service);
             ServiceSpec.Builder exported = byNames(spec).toBuilder();
-            // Naming the default would make deployments of the export reset the number.
+            // Omit the default, because deploying an export that specifies it would reset the replica count.
             if (spec.getReplicated().getReplicas() == 1
                     && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance())
                             .getNamesReplicas()) {

@@ -15,7 +15,7 @@ import dev.mure.v1.ServiceSpec;
 import java.util.Comparator;
 import java.util.List;
 
-/** Finds the services of the whole cluster that use a secret or config which a deployment has replaced. */
+/** Finds the services in the whole cluster that use a secret or config that a deployment has replaced. */
 final class FileConsumers {
 
     private static final int CONTINUED_RUNS = NewFields.in(Revision.newBuilder().setContinuesRun(1).build()).level();
@@ -23,7 +23,9 @@ final class FileConsumers {
     private final ClusterState state;
     private final List<NamedObject> current;
 
-    /** @param replacedIds any versions of the secrets and configs */
+    /**
+     * @param replacedIds the ids of any versions of the replaced secrets and configs
+     */
     FileConsumers(ClusterState state, List<String> replacedIds) {
         this.state = state;
         this.current = replacedIds.stream()
@@ -33,12 +35,12 @@ final class FileConsumers {
                 .toList();
     }
 
-    /** The ids of the current versions. */
+    /** Returns the ids of the current versions. */
     List<String> currentIds() {
         return current.stream().map(NamedObject::getId).toList();
     }
 
-    /** The services that refer to another version than the current one, by name. */
+    /** Returns the services that refer to a version other than the current one, ordered by name. */
     List<Service> outdated() {
         return current.isEmpty()
                 ? List.of()
@@ -58,8 +60,8 @@ final class FileConsumers {
     }
 
     /**
-     * Gives a job the current versions without running it again: its owner decides when it runs, and its work could
-     * not be rolled back. Returns false if an older manager rules that out.
+     * Updates a job to the current versions without running it again, because its owner decides when it runs and its
+     * work cannot be rolled back. Returns false if an older manager does not support that.
      */
     boolean updateJob(TransactionBuilder series, Service job) throws RejectedException {
         if (!series.state().mayUseLevel(CONTINUED_RUNS)) {
@@ -70,7 +72,7 @@ final class FileConsumers {
         return true;
     }
 
-    /** The spec with the current versions. */
+    /** Returns the spec with the current versions. */
     ServiceSpec updated(ServiceSpec spec) {
         ServiceSpec moved = spec;
         for (NamedObject file : current) {

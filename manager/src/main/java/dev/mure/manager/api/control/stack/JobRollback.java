@@ -21,12 +21,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rolls back a job, whose work can't be undone. An unfinished job stays with its tasks and their logs, but starts
- * nothing more: a retry would run against the previous release.
+ * Rolls back a job, whose work cannot be undone. An unfinished job is kept with its tasks and their logs, but starts no
+ * more tasks, because a retry would run against the previous release.
  */
 record JobRollback(TransactionBuilder series, Service job) {
 
-    /** Returns false if the job is to be removed instead: it never ran, or the deployment added it and it finished. */
+    /**
+     * Keeps the job if possible. Returns false if it is to be removed instead: it never ran, or the deployment added it
+     * and it finished.
+     */
     boolean keep(StackStep.Builder step) throws RejectedException {
         if (JobRuns.isFinished(series.state(), job)) {
             return step.hasBefore();
@@ -54,7 +57,9 @@ record JobRollback(TransactionBuilder series, Service job) {
                 && (TaskStates.ended(task) || JobRuns.isStarted(series.state(), task)));
     }
 
-    /** Cancels the tasks that have not started. A global job would get a removed slot again, so it keeps the slot. */
+    /**
+     * Cancels the tasks that have not started. A global job keeps the slot, because a removed slot would be recreated.
+     */
     private List<Mutation> cancel(Slot slot) {
         boolean attempted = wasAttempted(slot);
         TaskState desired = attempted || !job.hasGlobal() ? TaskState.TASK_STATE_REMOVE : TaskState.TASK_STATE_SHUTDOWN;

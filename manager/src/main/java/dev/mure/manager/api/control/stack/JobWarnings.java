@@ -10,12 +10,14 @@ import dev.mure.v1.StackStep;
 import java.util.List;
 import java.util.Optional;
 
-/** Tells the user about the jobs that a deployment or rollback waits for, has left running, or keeps after a failure. */
+/**
+ * Builds warnings about jobs that a deployment or rollback is waiting for, has left running, or keeps after a failure.
+ */
 final class JobWarnings {
 
     private JobWarnings() {}
 
-    /** One line each. A line has no time in it, so that a client can print it once. */
+    /** Returns the warnings, one line each. They contain no times, so that a client can deduplicate them. */
     static List<String> of(ClusterState state, StackRollout rollout, long nowMillis) {
         return rollout.getStepsList().stream()
                 .flatMap(step -> state.serviceByName(step.getServiceName()).filter(Service::hasJob)

@@ -12,13 +12,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** What is next for a stack. Decided anew whenever something may have changed; its answer is whether there was something to do. */
+/**
+ * Decides the next changes for a stack. Re-evaluated whenever something may have changed; the result is true if there
+ * was anything to do.
+ */
 record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
 
-    /** So long one without services is kept, for whoever asks what became of it. */
+    /** Time for which a stack without services is retained, so that users can still query its outcome. */
     private static final Duration AFTERLIFE = Duration.ofMinutes(10);
 
-    /** Stores a stack whose rollout begins or has turned, with the first turns taken. */
+    /** Stores a stack whose rollout or rollback is starting, with the first steps already applied. */
     static void begin(TransactionBuilder series, IdSource ids, NamedObject stack) {
         series.put(advanced(series, ids, stack));
     }
@@ -52,7 +55,7 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
         return next.build();
     }
 
-    /** When the last task has left them, and with them the stack itself. */
+    /** Removes the networks, and then the stack itself, once the last task has left them. */
     private void removeNetworks(TransactionBuilder series, String name) {
         List<NamedObject> networks =
                 StackMembers.objects(series.state(), name).stream().filter(NamedObject::hasNetwork).toList();

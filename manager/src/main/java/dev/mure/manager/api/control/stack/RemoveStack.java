@@ -16,7 +16,7 @@ import dev.mure.v1.StackChange.Effect;
 import java.util.List;
 import java.util.Optional;
 
-/** Removes a stack. Its networks go when its tasks have stopped; what others use stays. */
+/** Removes a stack. Its networks are removed once its tasks have stopped; objects that other services use are kept. */
 record RemoveStack(String name, IdSource ids) implements Decision<RemoveStackResponse> {
 
     @Override

@@ -18,7 +18,10 @@ import dev.mure.v1.StackStep;
 import java.util.Map;
 import java.util.Optional;
 
-/** Takes the last deployment of a stack back that was not taken back yet. One that stopped on its way back tries again. */
+/**
+ * Rolls back the latest deployment of a stack that has not been rolled back yet. A rollback that stopped partway is
+ * retried.
+ */
 record RollBackStack(String name, IdSource ids, String author) implements Decision<RollBackStackResponse> {
 
     @Override
@@ -50,7 +53,10 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
                 .build());
     }
 
-    /** A finished rollout has expired deadlines, and a later one may have newer records of the services. */
+    /**
+     * Prepares a finished rollout for its rollback: its deadlines have expired, and a later rollout may have newer
+     * records of the services.
+     */
     private static void catchUp(StackRollout.Builder rollout, Stack stack) {
         Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {

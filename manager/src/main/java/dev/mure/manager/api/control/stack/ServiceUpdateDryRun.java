@@ -25,14 +25,14 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Tries the update of an existing service on a copy of the state: finds its differences, decides about its number of
- * replicas, and reports the manual changes that it overwrites.
+ * Evaluates the update of an existing service on a copy of the state: computes the differences, determines the replica
+ * count, and reports the manual changes that would be overwritten.
  *
- * @param warnings gets lines about the service
+ * @param warnings receives the warnings about the service
  */
 record ServiceUpdateDryRun(TransactionBuilder trial, IdSource ids, Service present, Consumer<List<String>> warnings) {
 
-    /** Completes the step's next version, and returns whether the service needs a turn. */
+    /** Completes the step's next version, and returns true if the service has to be updated. */
     boolean run(StackStep.Builder step, StackChange.Builder change) throws RejectedException {
         ClusterState before = trial.state();
         ServiceSpec old = new ServiceViews(before).spec(present);
@@ -86,8 +86,8 @@ record ServiceUpdateDryRun(TransactionBuilder trial, IdSource ids, Service prese
     }
 
     /**
-     * Recognizes how external schedulers run a service: the file says 0 replicas and no restarts, and the scheduler
-     * scales it up. Such a run is not cut short for the number alone.
+     * Detects a run started by an external scheduler: the file specifies 0 replicas and no restarts, and the scheduler
+     * scales the service up. Such a run is not interrupted just to reset the replica count.
      */
     private boolean isScheduledRun(StackStep.Builder step, ServiceSpec old) throws RejectedException {
         ServiceSpec wanted = step.getNext().getSpec();
@@ -104,7 +104,10 @@ record ServiceUpdateDryRun(TransactionBuilder trial, IdSource ids, Service prese
                 .getEffect() == Effect.UNCHANGED;
     }
 
-    /** Variables often hold passwords, and a deployment's output goes into the logs of pipelines. */
+    /**
+     * Describes an overwritten setting. Omits the values of environment variables, because they often hold passwords
+     * and a deployment's output ends up in CI logs.
+     */
     private static String described(String path, List<String> differences) {
         if (ManualChanges.isContent(path)) {
             return "the content of " + path;

@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
-/** Applications as one. */
+/** Handles the Control API calls for stacks. */
 public final class StackCalls implements ControlMethods.Subject {
 
     private final Decisions decisions;
@@ -35,11 +35,11 @@ public final class StackCalls implements ControlMethods.Subject {
     private final ImageResolver images;
 
     /**
-     * Those of one manager.
+     * Creates the handlers.
      *
-     * @param ids for new objects
-     * @param stateClock the state clock in milliseconds
-     * @param agents of all managers
+     * @param ids generates the ids of new objects
+     * @param stateClock supplies the state clock in milliseconds
+     * @param agents queries agents, whichever manager holds their session
      */
     public StackCalls(Decisions decisions, ClusterReads reads, IdSource ids, LongSupplier stateClock,
             AgentQueries agents) {
@@ -62,13 +62,16 @@ public final class StackCalls implements ControlMethods.Subject {
         methods.list(ControlGrpc.getListStacksMethod(), (request, state) -> list(state, request));
     }
 
-    /** A wrong name of the stack is told as that, not as one of each service. */
+    /**
+     * Validates the structure first, so that an invalid stack name is reported as such and not as an error of each
+     * service.
+     */
     private Map<String, ResolvedImage> lookUp(DeployStackRequest request) throws RejectedException, InterruptedException {
         DeployStack.checkStructure(request.getStack());
         return images.of(request);
     }
 
-    /** The leader's thread only gives the state. */
+    /** Plans outside the leader thread, which only supplies the state. */
     private PlanStackResponse plan(DeployStackRequest request)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         Map<String, ResolvedImage> found = lookUp(request);

@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has stacks go on while this manager leads. It changes services as requests do, with all that is checked there, of which planners know nothing.
+ * Leader-only loop that advances stack deployments. It changes services through the same decisions as client requests,
+ * including their validation, which planners have no access to.
  */
 public final class StackController extends LeaderTask {
 
@@ -32,12 +33,12 @@ public final class StackController extends LeaderTask {
     private final Rest rest;
 
     /**
-     * A duty; {@link #start} sets it going.
+     * Creates the controller; {@link #start} starts it.
      *
-     * @param state applied here
-     * @param stateClock in milliseconds
-     * @param ids for new services
-     * @param period how often it looks
+     * @param state supplies the locally applied state
+     * @param stateClock supplies the state clock in milliseconds
+     * @param ids generates the ids of new services
+     * @param period the poll interval
      */
     public StackController(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
             IdSource ids, Duration period, Rest rest) {
@@ -55,7 +56,7 @@ public final class StackController extends LeaderTask {
         boolean busy = false;
         for (NamedObject stack : now.objects(KindCase.STACK)) {
             busy |= stack.getStack().getRemoved() || StackStates.underWay(stack.getStack().getRollout());
-            // Most looks find nothing, and are none of the leader's one thread.
+            // Decide locally first: most polls find nothing to do, and should not occupy the leader thread.
             if (new ReconcileStack(stack.getId(), ids).decide(now, stateClock.getAsLong()).answer()) {
                 goOn(stack);
             }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Finds what belongs to a stack, by whomever it was deployed. */
+/** Finds the objects that belong to a stack, regardless of which tool deployed them. */
 final class StackMembers {
 
     private StackMembers() {}
@@ -25,9 +25,9 @@ final class StackMembers {
     }
 
     /**
-     * What is noted of one that was deployed as one.
+     * Returns the stored record of a stack; empty if it was not deployed as a stack.
      *
-     * @throws RejectedException if it is spelt otherwise: labels tell capitals apart, names don't
+     * @throws RejectedException if the stored name differs in case: labels are case-sensitive, names are not
      */
     static Optional<NamedObject> known(ClusterState state, String name) throws RejectedException {
         Optional<NamedObject> known = state.objectNamed(KindCase.STACK, name);
@@ -37,7 +37,7 @@ final class StackMembers {
         return known;
     }
 
-    /** By name. */
+    /** Returns the stack's services, ordered by name. */
     static List<Service> services(ClusterState state, String name) {
         return state.services()
                 .stream()
@@ -46,7 +46,7 @@ final class StackMembers {
                 .toList();
     }
 
-    /** Its secrets, configs and networks, by kind and name; never older versions. */
+    /** Returns the stack's secrets, configs and networks, ordered by kind and name, without superseded versions. */
     static List<NamedObject> objects(ClusterState state, String name) {
         return Stream.of(KindCase.SECRET, KindCase.CONFIG, KindCase.NETWORK)
                 .flatMap(kind -> state.objects(kind).stream().sorted(Comparator.comparing(NamedObject::getName)))
@@ -54,7 +54,7 @@ final class StackMembers {
                 .toList();
     }
 
-    /** For a refusal: whose something is. */
+    /** Describes the stack that owns an object, for error messages. */
     static String owner(List<Label> labels) {
         return StackLabel.in(labels).map(stack -> "stack " + ObjectLookup.plain(stack)).orElse("no stack");
     }

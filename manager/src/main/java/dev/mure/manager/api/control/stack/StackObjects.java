@@ -28,10 +28,11 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Makes the networks, secrets and configs of a stack. They are there from the beginning of a deployment, and move no service by themselves.
+ * Creates the networks, secrets and configs of a stack. They exist from the start of a deployment, and do not update
+ * any service by themselves.
  *
- * @param rollout gets what there is to take back
- * @param answer gets what became of each
+ * @param rollout receives the ids that a rollback has to revert
+ * @param response receives the effect on each object
  */
 record StackObjects(TransactionBuilder series, IdSource ids, StackRollout.Builder rollout, DeployStackResponse.Builder answer) {
 
@@ -72,7 +73,10 @@ record StackObjects(TransactionBuilder series, IdSource ids, StackRollout.Builde
                 || (!wanted.getSubnet().isEmpty() && !wanted.getSubnet().equals(present.getSubnet()));
     }
 
-    /** One that is somebody else's may be used as it is, but not changed. */
+    /**
+     * Creates or updates a secret or config. An object that the stack does not own may be used as it is, but not
+     * changed.
+     */
     private Effect make(String stack, KindCase kind, StackFile file) throws RejectedException {
         Optional<List<Label>> foreign = series.state().objectNamed(kind, file.getName())
                 .map(NamedObject::getLabelsList)
@@ -98,7 +102,7 @@ record StackObjects(TransactionBuilder series, IdSource ids, StackRollout.Builde
         answer.addChangesBuilder().setKind(word(kind)).setName(name).setEffect(effect);
     }
 
-    /** Says whether it is gone. */
+    /** Returns true if the object was removed. */
     static boolean removeIfUnused(TransactionBuilder series, NamedObject object) {
         Decision<?> removal = object.hasNetwork()
                 ? new RemoveNetwork(object.getId())

@@ -48,7 +48,10 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Finds out what is to become of each service of a stack, by doing it all to a copy of the state: their turns come later, but no refusal must. */
+/**
+ * Plans the step for each service of a stack by applying all of them to a copy of the state. The steps run later, but
+ * every rejection has to surface now.
+ */
 final class StackPlanBuilder {
 
     private final TransactionBuilder series;
@@ -60,10 +63,10 @@ final class StackPlanBuilder {
     private final Set<String> warnings = new LinkedHashSet<>();
 
     /**
-     * For one deployment.
+     * Creates a builder for one deployment.
      *
-     * @param images what was looked up, by service
-     * @param answer gets what is to become of each
+     * @param images the resolved images, by service name
+     * @param response receives the planned change of each service
      */
     StackPlanBuilder(TransactionBuilder series, IdSource ids, Map<String, ResolvedImage> images, FileConsumers files,
             DeployStackResponse.Builder answer) {
@@ -78,8 +81,9 @@ final class StackPlanBuilder {
     /**
      * Builds the steps.
      *
-     * @param deployed the records of earlier deployments, by service
-     * @param unfinished the rollout whose place this one takes: what that has touched still has to get good, or to go back
+     * @param deployed the records of earlier deployments, by service name
+     * @param unfinished the rollout that this one replaces; the services that it has touched still have to become
+     *     healthy or be rolled back
      */
     List<StackStep> of(DeployStackRequest request, Map<String, DeployedSettings> deployed, StackRollout unfinished)
             throws RejectedException {
@@ -134,7 +138,7 @@ final class StackPlanBuilder {
         return tried;
     }
 
-    /** A rollback keeps a failed job for its log, and only until the next deployment. */
+    /** A rollback keeps a failed job for its log, but only until the next deployment. */
     private boolean isFailedJob(Service service, Map<String, DeployedSettings> deployed) {
         return JobRuns.isAbandoned(series.state(), service,
                 deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))
@@ -149,7 +153,7 @@ final class StackPlanBuilder {
         }
     }
 
-    /** A job that the files don't name needs no step, since nothing is started. */
+    /** Updates a job that is not in the stack's files. It needs no step, because nothing is started. */
     private void updateJob(Service job) throws RejectedException {
         if (files.updateJob(series, job)) {
             answer.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
@@ -186,7 +190,8 @@ final class StackPlanBuilder {
         long earlier = unfinished.getStepsList().stream().mapToLong(step -> step.getBefore().getSerializedSize()).sum();
         long present = StackMembers.services(series.state(), stack.getName()).stream()
                 .map(new ServiceViews(series.state())::spec).mapToLong(ServiceSpec::getSerializedSize).sum();
-        // Stored specs have their defaults filled in: what was taken once is to be taken again.
+        // Discount stored specs, which have their defaults filled in: a stack that was accepted once must be accepted
+        // again.
         long bytes = Math.max(wanted, Math.max(earlier, present) * 2 / 3);
         RequestChecks.requireValid(() -> StackValidation.checkSize(stack.getName(), bytes));
     }
@@ -196,7 +201,7 @@ final class StackPlanBuilder {
                 .clearLabels()
                 .addAllLabels(StackLabel.with(service.getSpec().getLabelsList(), stack))
                 .build();
-        // Nodes that have trouble for a moment take no service out of its network.
+        // A temporary problem on the nodes must not detach a service from its network.
         boolean attached = series.state().serviceByName(spec.getName())
                 .filter(known -> !TaskNetworks.of(series.state(), known).isEmpty()).isPresent();
         DefaultNetwork missing = DefaultNetwork.of(spec).ifMissingOn(attached ? List.of() : series.state().nodes());
@@ -208,11 +213,15 @@ final class StackPlanBuilder {
         return version.build();
     }
 
-    /** @param named the services of the files */
+    /**
+     * Carries a touched step of the unfinished rollout over into this one.
+     *
+     * @param definedServices the services in the stack's files
+     */
     private void carryOver(StackStep earlier, StackStep.Builder step, Set<String> named) {
         boolean filesOnly = StackRollbackPlan.changedOnlyFiles(earlier);
         if (filesOnly && (step.hasNext() || step.getGoes())) {
-            // Its next turn notes the whole spec; a rollback then corrects the versions of its secrets.
+            // The new step records the whole spec; a rollback then corrects the versions of its secrets.
             return;
         }
         step.setTouched(true).setFilesOnly(filesOnly).setClockMillis(series.nowMillis());
@@ -286,7 +295,7 @@ final class StackPlanBuilder {
         }
         boolean changes = new ServiceUpdateDryRun(trial, ids, present, lines -> warn(step, lines)).run(step, change);
 
-        // A fresh login is no change of the service, and nothing to be taken back.
+        // New registry credentials do not change the service, and are not rolled back.
         RequestLogin login = StepApplier.login(step.getNext());
         login.requireFor(task);
         series.add(login.kept(present.getId()));
@@ -301,7 +310,7 @@ final class StackPlanBuilder {
         }
     }
 
-    /** Gives the step what its tag means now, and says whether that is known. */
+    /** Copies the resolved digest and details into the step; returns false if the image was not resolved. */
     private boolean lookedUp(StackStep.Builder step) {
         ResolvedImage image = images.get(step.getServiceName());
         if (image == null) {

@@ -28,14 +28,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the rollout of a stack as far as it can go now: notes who has got good, gives those their turn who waited for that, turns back at a
- * failure. What was good once stays so, as with an update that is completed.
+ * Advances a stack's rollout as far as currently possible: marks services that became healthy as done, starts the steps
+ * that were waiting for them, and starts a rollback on failure. A step that is done stays done, like a completed
+ * update.
  */
 record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.Builder rollout) {
 
     private static final Logger log = LoggerFactory.getLogger(StackRolloutRound.class);
 
-    /** Further turns are left for the next look, so that an entry of the log has room for the stack itself. */
+    /**
+     * Steps beyond this size are left for the next round, so that the log entry has space for the stack object itself.
+     */
     private static final int BYTES_AT_ONCE = 128 << 10;
 
     void advance() {
@@ -46,7 +49,9 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
         }
     }
 
-    /** @param why for the user */
+    /**
+     * @param reason the message for the user
+     */
     void turnBack(String why) {
         Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());
         withdrawn.addAll(new FileConsumers(series.state(), rollout.getReplacedFileIdsList()).currentIds());
@@ -62,7 +67,10 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
                 .clearEndedClockMillis();
     }
 
-    /** Leaves no service with a withdrawn version of a secret or config, such as one that was created since. */
+    /**
+     * Adds and corrects steps so that no service keeps a withdrawn version of a secret or config, including services
+     * that were created since the deployment.
+     */
     private List<StackStep> withUsersOf(Set<String> withdrawn, List<StackStep> steps) {
         Map<String, StackStep> byName = new LinkedHashMap<>();
         FileConsumers files = new FileConsumers(series.state(), rollout.getReplacedFileIdsList());
@@ -94,7 +102,7 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
         try {
             boolean _ = files.updateJob(series, job);
         } catch (RejectedException refusal) {
-            // Nothing runs with the withdrawn content, so this must not hold up the rollback.
+            // Nothing runs with the withdrawn content, so this must not block the rollback.
             log.warn("Cannot restore the secrets and configs of job {}: {}", job.getName(), refusal.getMessage());
         }
     }
@@ -145,8 +153,8 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
     }
 
     /**
-     * Keeps a deadline for each job that holds back a turn. Returns false if one has passed and failed the deployment;
-     * it stays in the step, so that the rollback does not wait a second time.
+     * Maintains a deadline for each job that blocks a step. Returns false if a deadline has passed and failed the
+     * deployment. That deadline stays in the step, so that the rollback does not wait a second time.
      */
     private boolean waitForJobs(JobWaits jobs, Set<String> awaited) {
         boolean back = StackStates.rollback(rollout);
@@ -166,7 +174,7 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
         return true;
     }
 
-    /** On the way back the others go on. */
+    /** Starts the rollback. During a rollback, only this step fails and the others continue. */
     private void fail(StackStep.Builder step, StepStatus status) {
         if (!StackStates.rollback(rollout)) {
             rollout.setFailedService(step.getServiceName());

@@ -30,7 +30,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** How users see stacks. */
+/** Builds the API views of stacks. */
 final class StackViews {
 
     private final ClusterState state;
@@ -49,13 +49,16 @@ final class StackViews {
                 .forEach(object -> stacks.put(object.getName(), object.getStack()));
     }
 
-    /** Those that have services, or are about to. */
+    /** Returns the names of the stacks that have services or are about to. */
     Stream<String> names() {
         return Stream.concat(services.keySet().stream(), stacks.entrySet().stream()
                 .filter(stack -> StackStates.underWay(stack.getValue().getRollout())).map(Map.Entry::getKey));
     }
 
-    /** One whose first deployment was taken back is in no list, but who asks for it hears why. */
+    /**
+     * Checks that a stack exists. One whose first deployment was rolled back is not listed, but can be requested by
+     * name to see the reason.
+     */
     void require(String name) throws RejectedException {
         if (!services.containsKey(name) && !stacks.containsKey(name)) {
             throw StackMembers.notFound(name);

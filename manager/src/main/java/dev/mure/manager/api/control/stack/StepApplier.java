@@ -28,10 +28,10 @@ import dev.mure.v1.UpdateServiceResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** What is done to one service of a stack when its turn has come: what a request for it alone would do. */
+/** Applies the step of one service of a stack, with the same decisions as a request for that service alone. */
 record StepApplier(TransactionBuilder series, IdSource ids) {
 
-    /** Makes the service what its step says, and notes there what it was. */
+    /** Brings the service to the step's target version, and records its previous version in the step. */
     void take(StackStep.Builder step, boolean back) throws RejectedException {
         Optional<Service> service = series.state().serviceByName(step.getServiceName());
         if (back && step.getGoes() && service.filter(Service::hasJob).isPresent()
@@ -48,7 +48,7 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
         } else if (service.isEmpty()) {
             create(wanted);
             if (step.hasBefore()) {
-                // Revisions count from 1 again, so an equal number would not mean that nothing was started.
+                // Revisions restart at 1, so an equal number would not prove that nothing was started.
                 step.getBeforeBuilder().clearRevision();
             }
         } else if (!back) {
@@ -72,8 +72,8 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
     }
 
     /**
-     * Gives a service that is not in the files the current versions of the replaced secrets and configs. Its other
-     * settings are its owner's, who may change them at any time, so the same serves for the rollback.
+     * Updates a service that is not in the stack's files to the current versions of the replaced secrets and configs.
+     * Its other settings belong to its owner, who may change them at any time, so the rollback uses this method too.
      */
     void updateFiles(StackStep.Builder step, FileConsumers files, boolean back) throws RejectedException {
         Optional<Service> user = series.state().serviceByName(step.getServiceName())
@@ -106,7 +106,10 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
                 .setRevision(series.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
     }
 
-    /** An autoscaler may have changed the number since the deployment began. */
+    /**
+     * Keeps the current replica count if the version does not set it: an autoscaler may have changed it since the
+     * deployment started.
+     */
     private static ServiceVersion scaled(ServiceVersion version, Service service) {
         return version.getKeepsReplicas() && service.hasReplicated() && !service.hasJob()
                 ? version.toBuilder().setSpec(version.getSpec().toBuilder().setReplicated(service.getReplicated()))
@@ -124,7 +127,7 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
         return series.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version))).answer();
     }
 
-    /** No file says how often somebody had the tasks replaced with {@code --force}, so that is no difference. */
+    /** Keeps the {@code --force} counter: no file specifies it, so it does not count as a difference. */
     DecisionResult<UpdateServiceResponse> update(Service service, ServiceVersion version) throws RejectedException {
         return update(service, version, false);
     }
@@ -137,8 +140,9 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
     }
 
     /**
-     * Goes back as a rollback does, by its policy and past canaries; replicas, labels and the like first, which that leaves alone. Says whether
-     * it can: the revision may be forgotten, and the old ports may not fit the present tasks.
+     * Restores the revision as a rollback, which uses the rollback policy and skips canaries. Replicas, labels and
+     * similar settings are restored first, because a rollback leaves them alone. Returns false if that is impossible:
+     * the revision may have been pruned, or the old ports may not fit the current tasks.
      */
     private boolean rollsBack(Service service, ServiceVersion before) {
         TaskSpec task = before.getSpec().getTask();
@@ -163,7 +167,10 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
         return true;
     }
 
-    /** The service before the step's turn; with its login if it is removed, since the login goes with it. */
+    /**
+     * Captures the service's version before its step. Includes the registry credentials if the step removes the
+     * service, because they are deleted with it.
+     */
     private ServiceVersion version(Service service, StackStepOrBuilder step) {
         ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(spec(service))
                 .setRevision(service.getRevision())

@@ -10,7 +10,7 @@ import dev.mure.v1.NamedObject;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decisions of which each sees what the ones before lead to, committed as one. */
+/** Combines decisions into one transaction. Each decision sees the state that results from the earlier ones. */
 final class TransactionBuilder {
 
     private final long nowMillis;
@@ -23,12 +23,12 @@ final class TransactionBuilder {
         this.nowMillis = nowMillis;
     }
 
-    /** From here on, to try something. */
+    /** Returns an independent builder that starts from the current state, for a dry run. */
     TransactionBuilder branch() {
         return new TransactionBuilder(state, nowMillis);
     }
 
-    /** Adds a decision; if it is refused nothing is added. */
+    /** Adds a decision; adds nothing if it is rejected. */
     <R> DecisionResult<R> add(Decision<R> decision) throws RejectedException {
         DecisionResult<R> decided = decision.decide(state, nowMillis);
         add(decided.mutations());

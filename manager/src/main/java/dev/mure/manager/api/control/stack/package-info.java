@@ -1,6 +1,6 @@
 /**
- * Applications as one: a deployment is checked whole, then the leader goes through its services, with the same decisions that requests for single
- * ones lead to. How far it is stands in the state, so the next leader goes on.
+ * Stack deployments. A deployment is validated as a whole; the leader then updates its services in order, with the same
+ * decisions as requests for single services. Progress is stored in the state, so the next leader can continue.
  */
 @NullMarked
 package dev.mure.manager.api.control.stack;

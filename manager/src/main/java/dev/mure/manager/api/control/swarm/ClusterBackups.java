@@ -20,16 +20,16 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives the whole state to those who ask for a backup. The state is a value, so one that is being sent is consistent whatever is
- * written meanwhile; and it is sent as fast as the client takes it, so no more than a part of it is in memory twice.
+ * Streams the whole state to clients that request a backup. The state is immutable, so a backup is consistent despite
+ * concurrent writes. The stream follows the client's backpressure, so at most a chunk of the state is in memory twice.
  */
 public final class ClusterBackups {
 
-    /** Each holds on to a state of its own. */
+    /** Limited because each backup retains its own version of the state. */
     public static final int MOST_AT_ONCE = 4;
 
     private static final int PART_BYTES = 1 << 16;
-    /** A client that takes nothing for so long is given up. */
+    /** A backup is aborted if the client reads nothing for this long. */
     private static final Duration SLOWEST_PART = Duration.ofSeconds(30);
 
     private final ClusterReads reads;
@@ -41,7 +41,7 @@ public final class ClusterBackups {
         this.clock = clock;
     }
 
-    /** Begins a backup; returns at once. */
+    /** Starts a backup on a new thread, and returns immediately. */
     void open(ServerCallStreamObserver<BackUpClusterResponse> out) {
         if (!places.tryAcquire()) {
             out.onError(Status.RESOURCE_EXHAUSTED.withDescription("this manager gives " + MOST_AT_ONCE
@@ -50,7 +50,7 @@ public final class ClusterBackups {
             return;
         }
         Parts parts = new Parts(out);
-        // Both only wake: the caller's thread serves the call's events, so it must not be the one that waits.
+        // Both handlers only wake the sender: the calling thread delivers the call's events, so it must not block.
         out.setOnReadyHandler(parts::wake);
         out.setOnCancelHandler(parts::wake);
         Duration timeout = LeaderForwarding.timeLeft();
@@ -81,7 +81,7 @@ public final class ClusterBackups {
         }
     }
 
-    /** The content as it is cut into messages. Used by one thread, except for {@link #wake}. */
+    /** Splits the content into messages. Not thread-safe, except for {@link #wake}. */
     private static final class Parts extends OutputStream {
 
         private final ServerCallStreamObserver<BackUpClusterResponse> out;
@@ -116,7 +116,7 @@ public final class ClusterBackups {
             }
         }
 
-        /** Sends what is there. */
+        /** Sends the buffered bytes. */
         @Override
         public void flush() throws IOException {
             if (filled > 0) {

@@ -6,10 +6,10 @@ import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
 import java.time.Duration;
 
-/** How the managers are: the leader's view if there is a leader that answers, else this manager's own. */
+/** Reports the status of the managers: the leader's view if a leader responds, otherwise this manager's own. */
 public final class DescribeSwarm {
 
-    /** What a manager sees by itself. A port: {@code raft} and the pulse of the managers know. */
+    /** A manager's local view. A port, implemented on top of {@code raft} and the peer health checks. */
     @FunctionalInterface
     public interface View {
         GetSwarmStatusResponse look();
@@ -36,7 +36,10 @@ public final class DescribeSwarm {
         return own.look();
     }
 
-    /** The leader does not know whom the client asked. */
+    /**
+     * Marks this manager as {@code self}, because the leader's response marks the leader and not the manager that the
+     * client called.
+     */
     private GetSwarmStatusResponse withSelf(GetSwarmStatusResponse seen) {
         GetSwarmStatusResponse.Builder answer = seen.toBuilder();
         answer.getManagersBuilderList()

@@ -13,10 +13,10 @@ import dev.mure.v1.SetTaskHistoryLimitResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Says how many tasks of each slot are kept. */
+/** Sets the number of tasks that are retained per slot. */
 public record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryLimitResponse> {
 
-    /** Every manager has all tasks in memory, and a service that crashes adds to them for ever. */
+    /** Limited because every manager holds all tasks in memory, and a crashing service adds tasks indefinitely. */
     private static final int MOST = 1_000;
 
     @Override

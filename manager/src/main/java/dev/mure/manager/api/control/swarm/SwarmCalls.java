@@ -16,7 +16,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import java.time.InstantSource;
 
-/** The cluster as a whole, and this manager's part in it. */
+/** Handles the Control API calls for the cluster as a whole and for this manager's membership. */
 public final class SwarmCalls implements ControlMethods.Subject {
 
     private final KnownLeader leadership;
@@ -24,7 +24,6 @@ public final class SwarmCalls implements ControlMethods.Subject {
     private final DescribeSwarm status;
     private final ClusterBackups backups;
 
-    /** Those of one manager. */
     public SwarmCalls(ClusterReads reads, KnownLeader leadership, LeaveSwarm departure, DescribeSwarm status) {
         this.leadership = leadership;
         this.departure = departure;

@@ -1,4 +1,4 @@
-/** The cluster as a whole. */
+/** The Control API calls for the cluster as a whole. */
 @NullMarked
 package dev.mure.manager.api.control.swarm;
 

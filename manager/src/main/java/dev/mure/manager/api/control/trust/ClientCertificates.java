@@ -28,10 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificates of operators: gives them out, and knows which were revoked. Whom one was given to is kept in the state and logged.
+ * Issues operators' client certificates and checks their revocation. The holder of each certificate is recorded in the
+ * state and logged.
  *
- * @param random for serial numbers
- * @param wallTime what certificates are dated by
+ * @param random the source of serial numbers
+ * @param wallTime the clock by which certificates are dated
  */
 public record ClientCertificates(RandomGenerator random, InstantSource wallTime) {
 
@@ -85,12 +86,12 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
         return ByteString.copyFrom(Certificates.sha256(key.getEncoded()));
     }
 
-    /** By which users know a certificate. */
+    /** Returns the short id by which users refer to a certificate. */
     static String id(ByteString keyDigest) {
         return HexFormat.of().formatHex(keyDigest.substring(0, Math.min(ID_BYTES, keyDigest.size())).toByteArray());
     }
 
-    /** Whether a certificate was revoked, as far as this state knows. */
+    /** True if the certificate is revoked in this state. */
     public static boolean revoked(ClusterState state, X509Certificate certificate) {
         ByteString digest = digest(certificate.getPublicKey());
         return state.cluster()

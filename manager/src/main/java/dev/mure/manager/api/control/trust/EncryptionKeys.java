@@ -17,10 +17,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The keys that log, snapshots and key files are encrypted with, as operators see them.
+ * Operator requests for the keys that encrypt the Raft log, snapshots and key files.
  *
- * @param ring the data keys of this manager
- * @param random where keys come from; a secure one
+ * @param ring this manager's data keys
+ * @param random a secure source of new keys
  */
 public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
 
@@ -43,12 +43,15 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
         return new RotateDataKey(nextDataKey());
     }
 
-    /** Its id is one that no key of this manager has; the state may know a higher one. */
+    /**
+     * Generates a data key whose id is higher than any in this manager's key ring. The state may already have a higher
+     * id.
+     */
     private DataKey nextDataKey() {
         return DataKey.fresh(ring.get().newestId() + 1, random);
     }
 
-    /** With what the managers lock their key files; empty without autolock. */
+    /** Returns the key with which managers lock their key files; empty if autolock is off. */
     public static Optional<UnlockKey> unlockKeyOf(ClusterState state) {
         return state.cluster().flatMap(cluster -> UnlockKey.in(cluster.getEncryption()));
     }
@@ -59,7 +62,10 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
                         "this cluster is not initialised yet"));
     }
 
-    /** A new data key; after an exchange of the unlock key, if there is one, for it is put on top of what that leaves. */
+    /**
+     * Returns the mutations that set or clear the unlock key and then introduce a new data key. The unlock key comes
+     * first, because the data key mutation applies on top of the resulting cluster object.
+     */
     static List<Mutation> exchange(Cluster cluster, Optional<UnlockKey> lock, DataKey fresh) {
         ClusterEncryption.Builder encryption = cluster.getEncryption().toBuilder().clearUnlockKey();
         lock.ifPresent(key -> encryption.setUnlockKey(ByteString.copyFrom(key.encoded())));

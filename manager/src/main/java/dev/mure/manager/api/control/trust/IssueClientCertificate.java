@@ -23,10 +23,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Notes that an operator gets a certificate. Those that are certainly good for nothing any more are forgotten.
+ * Records that a client certificate is issued to an operator, and prunes the records of certificates that have
+ * certainly expired.
  *
  * @param keyDigest SHA-256 of the public key
- * @param now wall time
+ * @param now wall-clock time
  */
 record IssueClientCertificate(IssueClientCertificateRequest request, ByteString keyDigest, Caller caller, Instant now)
         implements
@@ -37,14 +38,14 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
     static final int MOST_AT_A_TIME = 1_000;
 
     private static final Duration DEFAULT = Duration.ofDays(30);
-    /** By which clocks may differ. */
+    /** Tolerated clock skew. */
     private static final Duration MARGIN = Duration.ofHours(1);
 
     /**
-     * What to sign, after the commit and not on the leader's thread.
+     * The certificate to sign. Signing happens after the commit, off the leader's thread.
      *
-     * @param valid how long it is to be good
-     * @param index state index from which on the certificate is noted
+     * @param validity the validity period
+     * @param index the state index from which the certificate is recorded
      */
     record Granted(OperatorIdentity holder, Duration valid, ClusterAuthority authority, long index) {}
 
@@ -89,14 +90,14 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                 new Granted(holder, valid, authority, NextState.index(pending, mutations)));
     }
 
-    /** Notes that it is good for so long from now on. */
+    /** Sets the record's expiry to {@code validity} from now. */
     static ClientCertificate.Builder dated(ClientCertificate.Builder noted, Duration valid, Instant now,
             long nowMillis) {
         return noted.setNotAfter(Timestamps.fromMillis(now.plus(valid).toEpochMilli()))
                 .setForgetClockMillis(nowMillis + valid.plus(MARGIN).toMillis());
     }
 
-    /** The rest of the time that was granted before. */
+    /** Handles a retried request: returns the remaining validity of the certificate that was already granted. */
     private Duration repeated(ClientCertificate known) throws RejectedException {
         RequestChecks.require(!known.getRevoked() && known.getName().equals(request.getName())
                 && known.getRole() == request.getRole() && known.hasRenewableFor() == request.getRenewable(),

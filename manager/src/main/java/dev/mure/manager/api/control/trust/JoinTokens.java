@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The join tokens as operators see them.
+ * Operator requests for reading and rotating the join tokens.
  *
- * @param selfId node id of this manager
- * @param random where secrets come from; a secure one
+ * @param selfId this manager's node id
+ * @param random a secure source of new secrets
  */
 public record JoinTokens(String selfId, RandomGenerator random) {
 

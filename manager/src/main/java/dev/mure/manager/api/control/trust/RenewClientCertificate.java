@@ -20,10 +20,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Gives a certificate its time anew. The key stays, and so one revocation ends all that were ever made for it.
+ * Restarts the validity period of a client certificate. The key stays the same, so a single revocation invalidates
+ * every certificate ever issued for that key.
  *
  * @param keyDigest SHA-256 of the public key
- * @param now wall time
+ * @param now wall-clock time
  */
 record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
         implements
@@ -45,7 +46,8 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
         OperatorIdentity holder = new OperatorIdentity(known.getName(), IssueClientCertificate.role(known.getRole()),
                 authority.clusterId());
         Duration valid = Duration.ofMillis(Durations.toMillis(known.getRenewableFor()));
-        // So a repeated request is harmless, and those who may only look can't fill the log.
+        // Write nothing until a third of the validity has passed, so that a retry is harmless and read-only operators
+        // cannot fill the log.
         if (rest.compareTo(valid.minus(valid.dividedBy(3))) > 0) {
             return DecisionResult.unchanged(new IssueClientCertificate.Granted(holder, rest, authority, pending.index()));
         }

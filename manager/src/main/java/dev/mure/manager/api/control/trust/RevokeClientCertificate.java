@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Makes an operator's certificate useless.
+ * Revokes an operator's client certificate.
  *
- * @param id of it, or a unique prefix
+ * @param id the certificate's id, or a unique prefix of it
  */
 record RevokeClientCertificate(String id) implements Decision<RevokeClientCertificateResponse> {
 

@@ -12,7 +12,7 @@ import dev.mure.v1.RotateDataKeyResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Exchanges the data key. */
+/** Rotates the data key. */
 record RotateDataKey(DataKey dataKey) implements Decision<RotateDataKeyResponse> {
 
     @Override

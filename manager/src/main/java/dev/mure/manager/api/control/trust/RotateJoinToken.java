@@ -14,7 +14,7 @@ import dev.mure.v1.RotateJoinTokenResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Exchanges the secret of a role's join token. */
+/** Rotates the secret of the join token for one role. */
 public record RotateJoinToken(CertificateRole wanted, String newSecret) implements Decision<RotateJoinTokenResponse> {
 
     @Override

@@ -13,7 +13,10 @@ import dev.mure.v1.RotateUnlockKeyResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Exchanges the unlock key, and the data key with it: whoever has an old key file and the old unlock key has the old data keys. */
+/**
+ * Rotates the unlock key together with the data key, because anyone with an old key file and the old unlock key has the
+ * old data keys.
+ */
 record RotateUnlockKey(UnlockKey unlockKey, DataKey dataKey) implements Decision<RotateUnlockKeyResponse> {
 
     @Override

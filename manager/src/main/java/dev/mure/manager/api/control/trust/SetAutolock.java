@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns autolock on or off. On, there is a new data key too: those before lay in the managers' directories so that everybody could read them
- * who read the directory.
+ * Enables or disables autolock. Enabling also rotates the data key, because the earlier keys were readable by anyone
+ * with access to a manager's data directory.
  *
- * @param unlockKey for when it is turned on
- * @param dataKey for when it is turned on
+ * @param unlockKey used only when enabling
+ * @param dataKey used only when enabling
  */
 record SetAutolock(boolean enabled, UnlockKey unlockKey, DataKey dataKey) implements Decision<SetAutolockResponse> {
 

@@ -16,11 +16,11 @@ import dev.mure.v1.SetCertificateLifetimeResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Says how long the next certificates of nodes are good. */
+/** Sets the validity period of node certificates issued from now on. */
 record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertificateLifetimeResponse> {
 
     private static final Duration SHORTEST = Durations.fromHours(1);
-    /** Removed nodes and revoked keys are remembered for a day longer than this. */
+    /** Removed nodes and revoked keys are retained for one day longer than this. */
     private static final Duration LONGEST = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
 
     @Override

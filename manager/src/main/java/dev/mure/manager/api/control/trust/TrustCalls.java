@@ -12,7 +12,7 @@ import dev.mure.v1.GetRootResponse;
 import dev.mure.v1.OperatorRole;
 import java.util.function.LongSupplier;
 
-/** Who is let in, and the keys with which the cluster protects what it knows. */
+/** Control API handlers for join tokens, certificates and the cluster's encryption keys. */
 public final class TrustCalls implements ControlMethods.Subject {
 
     private final Decisions decisions;
@@ -23,7 +23,7 @@ public final class TrustCalls implements ControlMethods.Subject {
     private final RootCertificates roots;
 
     /**
-     * Those of one manager.
+     * Creates the handlers of one manager.
      *
      * @param stateClock the state clock in milliseconds
      */
@@ -58,7 +58,7 @@ public final class TrustCalls implements ControlMethods.Subject {
         methods.read(ControlGrpc.getGetUnlockKeyMethod(), (request, state) -> keys.unlockKey(state));
         methods.write(ControlGrpc.getRotateUnlockKeyMethod(), request -> keys.rotateUnlockKey());
         methods.write(ControlGrpc.getRotateDataKeyMethod(), request -> keys.rotateDataKey());
-        // Who can be asked for anything else is not locked.
+        // A manager that serves the full Control API is already unlocked.
         methods.answer(ControlGrpc.getUnlockManagerMethod(), request -> {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "swarm is not locked");
         });

@@ -12,10 +12,13 @@ import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Task;
 import java.util.List;
 
-/** What tasks use. The state only says whom to ask, so it need not be the newest, and no leader is needed. */
+/**
+ * Control API handler for the resource usage of tasks. The state only determines which nodes to query, so it may be
+ * stale and no leader is needed.
+ */
 public final class UsageCalls implements ControlMethods.Subject {
 
-    /** With the longest names an answer stays below 4 MiB. */
+    /** Keeps a response below 4 MiB even with names of maximum length. */
     private static final int MOST_TASKS = 10_000;
 
     private final AppliedState state;

@@ -31,14 +31,15 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Asks nodes what their tasks use, all at once. Whoever wants to know while a node is being asked, or just after, gets that answer: so a node
- * has one question of this manager at most, however many callers there are. Thread-safe.
+ * Queries nodes concurrently for the resource usage of their tasks. Callers that arrive during a node's query, or
+ * shortly after it, share its response, so this manager has at most one query in flight per node regardless of the
+ * number of callers. Thread-safe.
  */
 public final class UsageQuery {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Duration SHARED = Duration.ofSeconds(2);
-    /** Of the build that first answers questions. */
+    /** The first feature level at which agents respond to queries. */
     private static final int ANSWERING = 4;
     private static final String TOO_OLD = "its agent is of a build that does not measure";
     private static final String NOT_CONNECTED = "its agent is not connected";
@@ -51,7 +52,7 @@ public final class UsageQuery {
     private final AppliedState state;
     private final AgentQueries agents;
     private final LongSupplier nanoTime;
-    /** By node. Guarded by this. */
+    /** Running and recently completed queries by node id. Guarded by this. */
     private final Map<String, Future<Answer>> asked = new HashMap<>();
 
     public UsageQuery(AppliedState state, AgentQueries agents, LongSupplier nanoTime) {
@@ -60,13 +61,13 @@ public final class UsageQuery {
         this.nanoTime = nanoTime;
     }
 
-    /** Of all tasks. */
+    /** Measures all tasks. */
     public UsageReport ofAll() throws InterruptedException {
         ClusterState now = state.current();
         return of(now, now.tasks());
     }
 
-    /** Of some; only their nodes are asked. */
+    /** Measures the given tasks; only their nodes are queried. */
     UsageReport of(ClusterState now, Collection<Task> tasks) throws InterruptedException {
         Map<String, List<Task>> byNode =
                 tasks.stream().filter(UsageQuery::hasProgram).collect(Collectors.groupingBy(Task::getNodeId));
@@ -82,12 +83,12 @@ public final class UsageQuery {
         return new UsageReport(now, parts);
     }
 
-    /** One that is not healthy yet uses memory too. */
+    /** Includes starting tasks, because a task that is not healthy yet uses memory too. */
     private static boolean hasProgram(Task task) {
         return TaskStates.running(task) || task.getStatus().getState() == TaskState.TASK_STATE_STARTING;
     }
 
-    /** Why it is no use to ask. */
+    /** Returns the reason why querying the node is pointless, if there is one. */
     private static Optional<String> obstacle(Node node) {
         if (node.getState() == NodeState.NODE_STATE_DOWN) {
             return Optional.of("it is down");
@@ -102,7 +103,9 @@ public final class UsageQuery {
                 .collect(Collectors.toMap(Node::getId, node -> asked.computeIfAbsent(node.getId(), this::begin)));
     }
 
-    /** On a thread of its own: the caller that began it may leave while others wait. */
+    /**
+     * Runs the query on its own thread, because the caller that started it may leave while other callers still wait.
+     */
     private Future<Answer> begin(String nodeId) {
         FutureTask<Answer> asking = new FutureTask<>(() -> new Answer(answerOf(nodeId), Deadline.in(SHARED, nanoTime)));
         Thread.ofVirtual().name("usage-of-" + nodeId).start(asking);

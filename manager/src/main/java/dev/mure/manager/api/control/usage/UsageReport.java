@@ -22,10 +22,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What nodes said of their tasks, with names and sums. A node is believed only about tasks that the state has on it. Pure. */
+/**
+ * The usage that nodes reported for their tasks, with names and totals. A node's measurements count only for tasks that
+ * the state assigns to that node. Pure.
+ */
 public final class UsageReport {
 
-    /** What one node said, and the tasks that it was asked for. */
+    /** One node's response, and the tasks that the node was queried for. */
     record Part(Node node, List<Task> tasks, TasksMeasured said) {}
 
     private record Measured(Task task, Node node, TaskMeasure measure) {
@@ -60,7 +63,7 @@ public final class UsageReport {
                 measured.add(new Measured(task, part.node(), measure));
             }
         }
-        // Without a trouble they have only just begun or ended.
+        // If the node reported no problem, the missing tasks have only just started or exited.
         if (missing > 0 && !part.said().getTrouble().isEmpty()) {
             unmeasured.add(UnmeasuredNode.newBuilder()
                     .setNodeId(part.node().getId())
@@ -71,7 +74,7 @@ public final class UsageReport {
         }
     }
 
-    /** All but the single tasks. */
+    /** Returns the totals for the cluster, per service and per node, without the individual tasks. */
     public GetUsageResponse sums() {
         return GetUsageResponse.newBuilder()
                 .setTotal(measured.stream().map(Measured::usage).reduce(Usage.getDefaultInstance(), UsageReport::plus))
@@ -95,7 +98,7 @@ public final class UsageReport {
                 .build();
     }
 
-    /** By service and slot, those of a global service by node. */
+    /** Returns the usage of each task, sorted by service and slot; the tasks of a global service are sorted by node. */
     public Stream<TaskUsage> tasks() {
         return measured.stream()
                 .sorted(Comparator.<Measured, String>comparing(each -> serviceName(each.task().getServiceId()))

@@ -1,4 +1,4 @@
-/** What tasks really use: asked of their nodes for whoever wants to know, and kept nowhere. */
+/** The actual resource usage of tasks, queried from their nodes on demand and never stored. */
 @NullMarked
 package dev.mure.manager.api.control.usage;
 

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far a member had the log on its disk and applied, beside the log: a log that ends before is one that lost something. Written at
- * each entry and left to the system to bring to disk, so that a power loss may leave an older mark, never one that says too much.
- * Thread-safe.
+ * Records, outside the log, the last entry that a member has both flushed and applied, so that a log that ends earlier
+ * is detected as having lost entries. Written for every entry but never synced, so a power loss may leave an older
+ * index, but never one that is too high. Thread-safe.
  */
 public final class AppliedIndexFile implements AutoCloseable {
 
@@ -36,38 +36,38 @@ public final class AppliedIndexFile implements AutoCloseable {
         applied = noted;
     }
 
-    /** Goes on with the mark of a member, or begins one. */
+    /** Opens a member's file, or creates it. */
     public static AppliedIndexFile open(RaftSettings settings, RaftIdentity identity) throws IOException {
         Path path = in(settings);
         TermIndex before = read(path, identity.peerId());
         RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
-        // Now, so that a disk that is full later does not matter.
+        // Allocate the space now, so that later writes succeed on a full disk.
         file.write(encode(before, identity.peerId()));
         return new AppliedIndexFile(file, identity.peerId(), before);
     }
 
-    /** Where it is. */
+    /** Returns the file's path. */
     public static Path in(RaftSettings settings) {
         return settings.dataDir().resolve(FILE);
     }
 
-    /** What is noted; index -1 if nothing is. */
+    /** Returns the recorded entry; its index is -1 if there is none. */
     public synchronized TermIndex noted() {
         return noted;
     }
 
     /**
-     * An entry was applied.
+     * Called after an entry is applied.
      *
-     * @param flushed log index up to which the log is on disk: a leader may apply what is on the disks of the others before it is on
-     *        its own
+     * @param flushIndex the log index up to which the log is on disk: a leader may apply an entry that its followers
+     *     have flushed before it has flushed the entry itself
      */
     public synchronized void applied(TermIndex entry, long flushed) {
         applied = entry;
         flushed(flushed);
     }
 
-    /** The log is on disk up to an index. */
+    /** Called when the log is on disk up to the given index. */
     public synchronized void flushed(long flushed) {
         if (applied.getIndex() <= noted.getIndex() || applied.getIndex() > flushed || failed) {
             return;
@@ -87,7 +87,7 @@ public final class AppliedIndexFile implements AutoCloseable {
         return bytes.putInt(checksum(bytes.array(), peerId)).array();
     }
 
-    /** With the peer id, so that the mark of a former member in the same directory is none. */
+    /** Includes the peer id, so that the file of a former member in the same directory is invalid. */
     private static int checksum(byte[] bytes, String peerId) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, 0, 2 * Long.BYTES);
@@ -95,7 +95,7 @@ public final class AppliedIndexFile implements AutoCloseable {
         return (int) crc.getValue();
     }
 
-    /** A power loss may leave a file of zeros, so what can't be read is no mark and no reason not to start. */
+    /** A power loss may leave a file of zeros, so invalid content counts as no record and does not prevent startup. */
     private static TermIndex read(Path file, String peerId) throws IOException {
         byte[] bytes = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
         if (bytes.length != BYTES || ByteBuffer.wrap(bytes).getInt(2 * Long.BYTES) != checksum(bytes, peerId)) {

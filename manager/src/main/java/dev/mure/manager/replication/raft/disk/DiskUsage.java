@@ -7,23 +7,23 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * What a member has on disk.
+ * A member's disk usage.
  *
- * @param logBytes all of the log's files, with what is allocated in advance
- * @param snapshot the newest snapshot, if there is one
+ * @param logBytes the size of all log segments, including preallocated space
+ * @param snapshot the latest snapshot, if any
  */
 public record DiskUsage(long logBytes, Optional<Snapshot> snapshot) {
 
     /**
-     * A snapshot.
+     * A snapshot file.
      *
-     * @param logIndex of the last entry in it
-     * @param bytes its size
-     * @param written wall time; for display
+     * @param logIndex the index of the last entry that it covers
+     * @param bytes the file size
+     * @param writtenAt wall time, for display
      */
     public record Snapshot(long logIndex, long bytes, Instant written) {}
 
-    /** Files may come and go meanwhile. */
+    /** Measures the disk usage. Tolerates files that are created or deleted concurrently. */
     public static DiskUsage look(Path logDirectory, Optional<SnapshotDirectory.Found> newest) throws IOException {
         long log = 0;
         for (Path file : LogFiles.list(logDirectory)) {

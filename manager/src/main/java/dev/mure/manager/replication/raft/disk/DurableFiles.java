@@ -10,12 +10,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Files that are there, whole, after a power loss. */
+/** File operations whose results survive a power loss intact. */
 public final class DurableFiles {
 
     private DurableFiles() {}
 
-    /** Writes a small file: the old content or the new one is there, never a part. */
+    /** Writes a small file atomically: it has either the old or the new content, never a part. */
     public static void write(Path file, byte[] content) throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.write(temporary, content);
@@ -23,7 +23,7 @@ public final class DurableFiles {
         publish(temporary, file);
     }
 
-    /** Gives a file that was forced to disk its name. */
+    /** Atomically renames a synced temporary file to its final name, and syncs the directory. */
     static void publish(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         Path directory = file.getParent();
@@ -32,7 +32,7 @@ public final class DurableFiles {
         }
     }
 
-    /** Forces a file, or the names in a directory, to disk. */
+    /** Syncs a file, or a directory's entries, to disk. */
     public static void force(Path path) throws IOException {
         StandardOpenOption mode = Files.isDirectory(path) ? StandardOpenOption.READ : StandardOpenOption.WRITE;
         try (FileChannel channel = FileChannel.open(path, mode)) {
@@ -40,7 +40,7 @@ public final class DurableFiles {
         }
     }
 
-    /** Forces everything below a directory to disk. */
+    /** Syncs a directory and everything below it to disk. */
     public static void forceTree(Path directory) throws IOException {
         for (Path path : tree(directory)) {
             force(path);
@@ -53,7 +53,7 @@ public final class DurableFiles {
         }
     }
 
-    /** The directory and what is below it, the deepest first; nothing if it is not there. */
+    /** Returns the directory and everything below it, deepest first; empty if it does not exist. */
     private static List<Path> tree(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return List.of();
@@ -63,7 +63,7 @@ public final class DurableFiles {
         }
     }
 
-    /** The entries of a directory by name; none if it is not there. */
+    /** Returns a directory's entries, sorted by name; empty if it does not exist. */
     public static List<Path> list(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();

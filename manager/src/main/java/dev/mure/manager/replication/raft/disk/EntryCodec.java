@@ -12,9 +12,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /**
- * A batch as bytes of the log, and back. The only place where our protobuf and the copy inside Ratis meet. Thread-safe.
+ * Encodes batches as log entry data, and decodes them. The only place that converts between Mure's protobuf and Ratis'
+ * shaded copy. Thread-safe.
  *
- * @param cipher encrypts what is written and decrypts what is read
+ * @param cipher encrypts and decrypts the entries
  */
 public record EntryCodec(LogCipher cipher) {
 
@@ -25,12 +26,12 @@ public record EntryCodec(LogCipher cipher) {
     }
 
     /**
-     * Reads an entry.
+     * Decodes an entry.
      *
-     * @throws InvalidProtocolBufferException if these are no bytes of ours; the same on every member
-     * @throws UnsupportedEntryException if a newer build wrote them
-     * @throws KeyMissingException if they are encrypted with a key that this member does not have
-     * @throws IntegrityException if they are not what was encrypted; other members may have what was
+     * @throws InvalidProtocolBufferException if the data is not a Mure entry; this happens on every member alike
+     * @throws UnsupportedEntryException if a newer version wrote the entry
+     * @throws KeyMissingException if the entry is encrypted with a key that this member does not have
+     * @throws IntegrityException if the entry fails authentication; other members may have an intact copy
      */
     public Batch decode(ByteString bytes) throws InvalidProtocolBufferException, KeyMissingException, IntegrityException {
         Envelope envelope = Envelope.parseFrom(bytes.asReadOnlyByteBuffer());
@@ -38,7 +39,7 @@ public record EntryCodec(LogCipher cipher) {
         return Batch.parseFrom(cipher.open(envelope, ENTRY));
     }
 
-    /** Refuses an envelope of another format. */
+    /** Rejects an envelope with a missing or unsupported format. */
     static void requireKnown(Envelope envelope, String what) throws InvalidProtocolBufferException {
         if (envelope.getFormat() == 0) {
             throw new InvalidProtocolBufferException(what + " has no format");

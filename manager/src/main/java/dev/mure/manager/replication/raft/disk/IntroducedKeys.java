@@ -8,12 +8,12 @@ import dev.mure.v1.Mutation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The data keys that begin with an entry. */
+/** Extracts the data keys that a log entry introduces. */
 public final class IntroducedKeys {
 
     private IntroducedKeys() {}
 
-    /** Those of the mutations that took place. */
+    /** Returns the keys of the mutations that were applied, ignoring rejected transactions and skipped mutations. */
     public static List<DataKey> of(Batch batch, List<TransactionResult> results) {
         List<DataKey> begun = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {

@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the log before Ratis opens it, and changes what a crash may have left: a purge that was cut short, and a last write that was.
- * Anything else that does not fit is refused, with nothing changed. Ratis itself takes a damaged length for the end of the log and cuts
- * off what follows, acknowledged entries too, and takes no notice of a last file that is missing.
+ * Validates the log before Ratis opens it, and repairs what a crash can leave behind: an interrupted purge and a torn
+ * last write. Any other inconsistency fails the check, with nothing changed. Ratis itself would treat a corrupt length
+ * as the end of the log and truncate everything after it, including acknowledged entries, and does not notice a missing
+ * last segment.
  */
 public final class LogCheck {
 
@@ -26,9 +27,11 @@ public final class LogCheck {
     private final TermIndex applied;
 
     /**
-     * @param current directory of the log
-     * @param snapshot index of the newest snapshot, -1 without one
-     * @param applied what this member is known to have had on its disk and applied
+     * Creates a check.
+     *
+     * @param current the log directory
+     * @param snapshotIndex the index of the latest snapshot; -1 if there is none
+     * @param applied the last entry that this member is known to have flushed and applied
      */
     public LogCheck(Path current, long snapshot, TermIndex applied) {
         this.current = current;
@@ -37,15 +40,15 @@ public final class LogCheck {
     }
 
     /**
-     * Looks, and repairs what may be repaired.
+     * Validates the log, and repairs it where that is safe.
      *
-     * @throws SnapshotDamagedException if the log begins behind the newest snapshot
-     * @throws LogDamagedException if it is damaged, or not all of it is there
+     * @throws SnapshotDamagedException if there is a gap between the latest snapshot and the start of the log
+     * @throws LogDamagedException if the log is corrupt or incomplete
      */
     public void run() throws IOException {
         List<Segment> segments = withoutPurged(LogFiles.segments(current));
         if (!segments.isEmpty() && segments.getFirst().first() > snapshot + 1) {
-            // Ratis would wait for ever for entries that are neither in the snapshot nor in the log.
+            // Ratis would wait forever for entries that are in neither the snapshot nor the log.
             throw new SnapshotDamagedException(current + " begins at log index " + segments.getFirst().first()
                     + ", but the newest snapshot ends at " + snapshot + ": a snapshot is missing");
         }
@@ -66,7 +69,10 @@ public final class LogCheck {
         VoteFile.requireTerm(current, Math.max(lastTerm, applied.getTerm()));
     }
 
-    /** Ratis deletes what is purged from the newest file to the oldest, so that a crash leaves old files before a gap. */
+    /**
+     * Finishes an interrupted purge and returns the remaining segments. Ratis purges from the newest segment to the
+     * oldest, so a crash leaves old segments before a gap.
+     */
     private List<Segment> withoutPurged(List<Segment> segments) throws IOException {
         int kept = 0;
         for (int i = 1; i < segments.size(); i++) {
@@ -100,7 +106,10 @@ public final class LogCheck {
         }
     }
 
-    /** That of a truncation that was cut short still has its old name. */
+    /**
+     * Scans the last segment and truncates a torn write. The last index in the file name is not checked, because an
+     * interrupted truncation leaves the segment with its old name.
+     */
     private SegmentScan.Found newest(Segment segment) throws IOException {
         SegmentScan.Found found = SegmentScan.read(segment.file(), segment.first());
         Optional<SegmentScan.Damage> damage = found.damage();

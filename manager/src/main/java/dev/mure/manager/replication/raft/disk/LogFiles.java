@@ -10,22 +10,22 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What the names of Ratis' log files say. */
+/** Lists Ratis' log segments and parses their file names. */
 public final class LogFiles {
 
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_(\\d+)|(\\d+)-(\\d+))");
 
     /**
-     * A file of the log.
+     * A log segment file.
      *
-     * @param first log index of its first entry
-     * @param last that of its last one; empty for the file that is being written
+     * @param first the log index of its first entry
+     * @param last the log index of its last entry; empty for the open segment
      */
     public record Segment(Path file, long first, OptionalLong last) {}
 
     private LogFiles() {}
 
-    /** The files of the log. */
+    /** Returns the paths of all segment files. */
     static List<Path> list(Path current) throws IOException {
         return DurableFiles.list(current)
                 .stream()
@@ -33,7 +33,9 @@ public final class LogFiles {
                 .toList();
     }
 
-    /** The files of the log, the oldest first. One without a byte is none: it was made and never written. */
+    /**
+     * Returns the segments, oldest first. Skips an open segment of zero length, which was created but never written.
+     */
     public static List<Segment> segments(Path current) throws IOException {
         List<Path> files = DurableFiles.list(current);
         return files.stream()

@@ -9,15 +9,16 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * What a member's log and a snapshot from the leader have in common. A member that stood still finds both in its buffers, with the same
- * entries. Ratis takes the log to end where the snapshot does: it forgets what is still to be written, and the next entry closes the member.
+ * Detects an overlap between a member's log and a snapshot from the leader. A member that was paused finds both in its
+ * buffers, covering the same entries. Ratis assumes that the log ends where the snapshot does: it discards pending
+ * writes, and the next entry then closes the member.
  */
 public final class LogOverlap {
 
     private static final Duration POLL = Duration.ofMillis(1);
-    /** Far longer than a disk takes that works, and short of an answer that the leader waits for. */
+    /** Far longer than a healthy disk needs, and shorter than the leader's response timeout. */
     private static final Duration WRITING = Duration.ofSeconds(5);
-    /** The snapshot itself is one of the requests that Ratis counts. */
+    /** The snapshot itself is one of the outstanding requests that Ratis counts. */
     private static final int SNAPSHOT_ALONE = 1;
 
     private final RaftServer.Division member;
@@ -26,12 +27,16 @@ public final class LogOverlap {
         this.member = member;
     }
 
-    /** Why a snapshot can't be installed now; empty if it can. With Ratis' lock held, so that no further entries are taken. */
+    /**
+     * Returns the reason why a snapshot cannot be installed now; empty if it can. Call with Ratis' lock held, so that
+     * no further entries are accepted.
+     */
     public Optional<String> objectionTo(TermIndex snapshot) {
         awaitWritten();
         RaftLog log = member.getRaftLog();
         if (log.contains(snapshot)) {
-            // Only what is committed is ever in a snapshot. When the leader tries again, Ratis tells it that nothing is missing.
+            // A snapshot contains only committed entries. When the leader retries, Ratis responds that nothing is
+            // missing.
             log.updateCommitIndex(snapshot.getIndex(), member.getInfo().getCurrentTerm(), false);
             return Optional.of("the log has all of it, up to " + snapshot);
         }
@@ -40,7 +45,7 @@ public final class LogOverlap {
                 : Optional.empty();
     }
 
-    /** Entries that were taken before may be on their way to the log, and from there to the disk. */
+    /** Waits for entries that were already accepted, which may not have reached the log or the disk yet. */
     private void awaitWritten() {
         Deadline deadline = Deadline.in(WRITING);
         while (!isWritten() && !deadline.isOver()) {

@@ -14,29 +14,29 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * Who this member is, for as long as its data directory lives. A directory that was wiped makes a new member with a new peer id: one that
- * forgot its votes must not come back under the old one.
+ * A member's identity, fixed for the lifetime of its data directory. A wiped directory becomes a new member with a new
+ * peer id, because a member that has lost its votes must not return under its old id.
  *
- * @param clusterId the cluster
- * @param groupId Raft's name of the cluster
- * @param peerId {@code <node id>-<incarnation>}, never used again
+ * @param clusterId the cluster's id
+ * @param groupId the id of the cluster's Raft group
+ * @param peerId {@code <node id>-<incarnation>}, never reused
  */
 public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
 
     private static final String FILE = DataDirectory.MANAGER_IDENTITY;
-    /** Written before the log is made, deleted after the identity is written. */
+    /** Marker file, written before the log is created and deleted after the identity is written. */
     private static final String FORMING = "raft-identity.forming";
 
-    /** An identity for a new member. */
+    /** Generates the identity of a new member. */
     public static RaftIdentity fresh(String clusterId, UUID groupId, String nodeId) {
         long incarnation = new SecureRandom().nextLong() & Long.MAX_VALUE;
         return new RaftIdentity(clusterId, groupId, nodeId + "-" + Long.toString(incarnation, 36));
     }
 
     /**
-     * The identity in a data directory; empty if the directory belongs to no cluster yet.
+     * Loads the identity from a data directory; empty if the directory belongs to no cluster yet.
      *
-     * @throws RaftStartException if it can't be read, or if identity and log are not both there
+     * @throws RaftStartException if the identity cannot be read, or if only one of identity and log exists
      */
     public static Optional<RaftIdentity> load(RaftSettings settings) throws RaftStartException {
         Path file = settings.dataDir().resolve(FILE);
@@ -58,16 +58,16 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         }
     }
 
-    /** Whether a data directory belongs to a member. Only looks. */
+    /** True if a data directory belongs to a member. Read-only. */
     public static boolean isIn(Path dataDir) {
         return Files.exists(dataDir.resolve(FILE));
     }
 
     /**
-     * HOST:PORT at which the others know the member in a data directory; empty if there is none, or none that was admitted. Only reads, so
-     * that it can be asked while a manager runs there.
+     * Returns the HOST:PORT at which the peers know the member of a data directory; empty if there is no member, or it
+     * was never admitted. Read-only, so it is safe while a manager is running in the directory.
      *
-     * @throws RaftStartException if its identity can't be read
+     * @throws RaftStartException if the identity cannot be read
      */
     public static Optional<String> addressIn(Path dataDir) throws RaftStartException {
         Path file = dataDir.resolve(FILE);
@@ -83,7 +83,10 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         }
     }
 
-    /** A log that was never said to be ready holds nothing that anybody was promised. */
+    /**
+     * Fails if there is a log, unless its creation was never completed: such a log holds nothing that was acknowledged,
+     * and is deleted.
+     */
     private static void requireNoLog(RaftSettings settings) throws RaftStartException, IOException {
         if (Files.exists(settings.dataDir().resolve(FORMING))) {
             DurableFiles.deleteTree(settings.raftDir());
@@ -93,7 +96,10 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         }
     }
 
-    /** Says that a log is being made: if this is the last that happens, the next start begins anew. */
+    /**
+     * Marks the log as being created, so that the next start begins from scratch if the process dies before
+     * {@link #commit}.
+     */
     public static void begin(RaftSettings settings) throws IOException {
         Files.createDirectories(settings.dataDir());
         DurableFiles.write(settings.dataDir().resolve(FORMING), new byte[0]);
@@ -103,7 +109,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         Files.createDirectories(settings.raftDir());
     }
 
-    /** Writes the identity, after the log is on disk. */
+    /** Syncs the log directories, then writes the identity. */
     public void commit(RaftSettings settings) throws IOException {
         DurableFiles.force(groupDir(settings).resolve("current"));
         DurableFiles.force(groupDir(settings));
@@ -119,16 +125,16 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     }
 
     /**
-     * Makes the directory one that belongs to no cluster, after the member was closed: what it held is kept beside under another name,
-     * for whoever needs it.
+     * Detaches the data directory from the cluster, after the member has been closed. The identity and the log are
+     * moved to an archive directory, in case they are needed.
      *
-     * @return where it is kept
+     * @return the archive directory
      */
     public Path retire(RaftSettings settings) throws IOException {
         Path kept = settings.dataDir().resolve("raft-left-" + peerId);
         DurableFiles.deleteTree(kept);
         Files.createDirectories(kept);
-        // The identity first: a log without one is not taken for a member.
+        // Move the identity first: a log without one is not mistaken for a member.
         Files.move(settings.dataDir().resolve(FILE), kept.resolve(FILE));
         Files.move(settings.raftDir(), kept.resolve("raft"));
         DurableFiles.force(settings.dataDir());
@@ -136,10 +142,10 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     }
 
     /**
-     * Whether this member ever was one for others. One whose joining was given up, or killed, never heard of a term. One whose files are
-     * damaged was; its start says so.
+     * True if this member was ever admitted to the cluster. A member whose join was aborted or killed has never seen a
+     * term. A member with corrupt files counts as admitted, and its start reports the corruption.
      *
-     * @throws RaftStartException if they can't be read
+     * @throws RaftStartException if the files cannot be read
      */
     public boolean isAdmitted(RaftSettings settings) throws RaftStartException {
         Path current = groupDir(settings).resolve("current");
@@ -152,7 +158,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         }
     }
 
-    /** Deletes what {@link #retire} has kept. */
+    /** Deletes a directory that {@link #archive} created. */
     public static void delete(Path kept) throws IOException {
         DurableFiles.deleteTree(kept);
     }

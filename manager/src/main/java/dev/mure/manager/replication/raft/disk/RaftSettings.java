@@ -4,23 +4,24 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * How a member is set up.
+ * The configuration of a member.
  *
- * @param dataDir the manager's data directory; the member keeps {@code raft/} and {@code raft-identity} in it
- * @param bindHost address to listen on; empty for all
- * @param port port to listen on
- * @param advertisedAddress {@code HOST:PORT} under which the other members reach this one; can't change while it is a member
- * @param electionTimeoutMin a follower that hears nothing for a random time between the two stands for election; the leader sends
- *        a heartbeat at half of the shorter one
- * @param electionTimeoutMax also how long a leader leads without hearing from a majority
- * @param commitTimeout a proposal without an answer for so long ends the term
- * @param snapshots when snapshots are written
+ * @param dataDir the manager's data directory, in which the member stores {@code raft/} and {@code raft-identity}
+ * @param bindHost the address to listen on; empty for all
+ * @param port the port to listen on
+ * @param advertisedAddress the {@code HOST:PORT} at which the other members reach this one; cannot change while it is a
+ *     member
+ * @param electionTimeoutMin a follower starts an election after a random time between minimum and maximum without
+ *     contact from a leader; the leader sends heartbeats at half the minimum
+ * @param electionTimeoutMax also the time for which a leader stays in office without responses from a quorum
+ * @param commitTimeout a proposal that has no outcome after this time ends the term
+ * @param snapshots the snapshot policy
  */
 public record RaftSettings(Path dataDir, String bindHost, int port, String advertisedAddress,
         Duration electionTimeoutMin,
         Duration electionTimeoutMax, Duration commitTimeout, SnapshotPolicy snapshots) {
 
-    /** In the data directory. */
+    /** Relative to the data directory. */
     static final String RAFT_DIR = "raft";
 
     public RaftSettings {
@@ -35,7 +36,9 @@ public record RaftSettings(Path dataDir, String bindHost, int port, String adver
         }
     }
 
-    /** Election timeout 150 to 300 ms, commit timeout 5 s, {@link SnapshotPolicy#DEFAULT}. */
+    /**
+     * Returns the default settings: election timeout 150 to 300 ms, commit timeout 5 s, {@link SnapshotPolicy#DEFAULT}.
+     */
     public static RaftSettings of(Path dataDir, String bindHost, int port, String advertisedAddress) {
         return new RaftSettings(dataDir, bindHost, port, advertisedAddress, Duration.ofMillis(150),
                 Duration.ofMillis(300),
@@ -58,7 +61,7 @@ public record RaftSettings(Path dataDir, String bindHost, int port, String adver
                 policy);
     }
 
-    /** Where Ratis keeps log, votes and snapshots. */
+    /** Returns the directory in which Ratis stores the log, votes and snapshots. */
     public Path raftDir() {
         return dataDir.resolve(RAFT_DIR);
     }

@@ -4,7 +4,7 @@ import dev.mure.manager.replication.raft.FatalReason;
 
 import org.jspecify.annotations.Nullable;
 
-/** A member can't start. The message is one line that says what is wrong, where, and what helps. */
+/** Thrown when a member cannot start. The message is one line with the problem, its location and the remedy. */
 public final class RaftStartException extends Exception {
 
     private static final long serialVersionUID = 1L;
@@ -24,7 +24,7 @@ public final class RaftStartException extends Exception {
         this.exitCode = exitCode;
     }
 
-    /** Exit code of the process: 1, or that of a {@link FatalReason} if it was one. */
+    /** Returns the process exit code: that of the {@link FatalReason} that caused the failure, otherwise 1. */
     public int exitCode() {
         return exitCode;
     }

@@ -11,21 +11,23 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
-/** The settings in Ratis' words. Where a value differs from Ratis' default, the reason stands beside it. */
+/**
+ * Translates {@link RaftSettings} into Ratis properties. Comments give the reasons for deviating from Ratis' defaults.
+ */
 public final class RatisProperties {
 
-    /** Largest log entry that Ratis takes; a leader that is given a larger one steps down. */
+    /** Maximum size of a log entry in Ratis; a leader that is given a larger entry steps down. */
     public static final int MAX_ENTRY_BYTES = 4 << 20;
 
     private static final long MIN_SEGMENT_BYTES = 64 << 10;
     private static final long MAX_SEGMENT_BYTES = 8 << 20;
-    /** Entries by which the log is purged at least; each purge is a message to its writer and no more. */
+    /** Minimum number of entries per purge. A purge is cheap: just one message to the log writer. */
     private static final int PURGE_GAP = 16;
 
     private static final int SNAPSHOT_PART_BYTES = 64 << 10;
-    /** Parts of a snapshot that a follower need not have answered yet: 32 MB. */
+    /** Maximum number of snapshot chunks that a follower has not acknowledged yet: 32 MB. */
     private static final int SNAPSHOT_PARTS_ON_THEIR_WAY = 512;
-    /** Without an answer for so long a snapshot is given up. */
+    /** A snapshot transfer is aborted after this long without a response. */
     private static final Duration SNAPSHOT_ANSWER = Duration.ofSeconds(24);
 
     private RatisProperties() {}
@@ -43,7 +45,7 @@ public final class RatisProperties {
         return properties;
     }
 
-    /** The defaults lie under the system's temporary directory. */
+    /** The defaults are under the system's temporary directory. */
     private static void storage(RaftSettings settings, RaftProperties properties) {
         RaftServerConfigKeys.setStorageDir(properties, List.of(settings.raftDir().toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(properties, settings.dataDir().resolve("raft-removed").toFile());
@@ -52,55 +54,60 @@ public final class RatisProperties {
     private static void timeouts(RaftSettings settings, RaftProperties properties) {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(settings.electionTimeoutMin()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(settings.electionTimeoutMax()));
-        // With three members the one that lost the majority may be the one with the best log: let it stand again soon.
+        // With three members, the leader that lost its quorum may have the most up-to-date log, so let it campaign
+        // again soon.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties,
                 TimeDuration.valueOf(2, TimeUnit.SECONDS));
-        // A laptop that slept must not close its server; what is really dead the supervisor finds.
+        // A suspended laptop must not close its server on resume; the supervisor detects a server that is really dead.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(1, TimeUnit.DAYS));
-        // By default a new member that answers slower than three election timeouts fails its admission.
+        // By default, admission fails for a new member that takes more than three election timeouts to respond.
         RaftServerConfigKeys.setStagingTimeout(properties, TimeDuration.valueOf(30, TimeUnit.SECONDS));
         RaftServerConfigKeys.Notification.setNoLeaderTimeout(properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
     }
 
     private static void log(RaftSettings settings, RaftProperties properties) {
-        // Twice the entries for a commit index that a new leader sends anyway.
+        // Metadata entries would double the entry count, to store a commit index that a new leader sends anyway.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-        // Else one dead member keeps the whole log alive on all others.
+        // Otherwise one dead member prevents all others from purging their logs.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, settings.snapshots().keptEntries());
-        // Purging goes by whole segments, and each change of term begins one.
+        // Only whole segments are purged, and every term change starts a new segment.
         long segment = Math.clamp(settings.snapshots().bytes(), MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segment));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf(segment / 8));
         RaftServerConfigKeys.Log.setPurgeGap(properties, PURGE_GAP);
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("32MB"));
-        // The other policy would drop what follows a damaged record, acknowledged entries too.
+        // The other policy would drop everything after a corrupt record, including acknowledged entries.
         RaftServerConfigKeys.Log.setCorruptionPolicy(properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-        // Our own writer makes the snapshots. The default keeps all files for ever.
+        // SnapshotWriter writes the snapshots. The default retains all snapshot files forever.
         RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
         RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, settings.snapshots().retained());
-        // A broken connection could leave a follower behind for as long as nothing is written.
+        // With composing, a broken connection could leave a follower lagging until the next write.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-        // The default keeps a millisecond between two messages to a follower, and the notice of a commit would hold up the next entry.
+        // The default waits a millisecond between messages to a follower, so a commit notification would delay the next
+        // entry.
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
-        // The default waits up to five seconds before it tries again to reach a follower, and gives up waiting after an hour.
+        // The default backs off for up to five seconds before retrying a follower, and stops backing off after an hour.
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,1000000000");
     }
 
     private static void limits(RaftProperties properties) {
-        // Far above what LeaderTerm lets through, so that Ratis never has to refuse.
+        // Far above LeaderTerm's limits, so that Ratis never has to reject a write.
         RaftServerConfigKeys.Write.setElementLimit(properties, 4 * LeaderTerm.MAX_IN_FLIGHT);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(2L * LeaderTerm.MAX_IN_FLIGHT_BYTES));
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES));
-        // The least that Ratis takes, an entry with its length and checksum: all of it is resident, and the default is twice as much.
+        // The minimum that Ratis accepts: one entry with length and checksum. The whole buffer is resident, and the
+        // default is twice as large.
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(MAX_ENTRY_BYTES + 8));
-        // No heartbeats go out while a snapshot does: each part must arrive, and be answered, well within an election timeout.
+        // No heartbeats are sent during a snapshot transfer, so each chunk must be delivered and acknowledged well
+        // within an election timeout.
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties,
                 SizeInBytes.valueOf(SNAPSHOT_PART_BYTES));
-        // With fewer than a snapshot has, one that is begun while the follower is away holds up the next one for as long as answers may take.
+        // With a limit below a snapshot's chunk count, a transfer that starts while the follower is down blocks the
+        // next one until the response timeout.
         GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, SNAPSHOT_PARTS_ON_THEIR_WAY);
-        // Ratis multiplies the one by the other.
+        // Ratis multiplies this timeout by the element limit.
         GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(properties,
                 millis(SNAPSHOT_ANSWER.dividedBy(SNAPSHOT_PARTS_ON_THEIR_WAY)));
         GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf("8MB"));

@@ -14,32 +14,33 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
- * Reads a file of the log as Ratis writes it: eight bytes of header, then records; each is a length, an entry of that length, and
- * the CRC32C of both. What is preallocated behind them is zero.
+ * Scans a log segment in Ratis' format: an 8-byte header, then records, each consisting of a length, an entry of that
+ * length, and the CRC32C of both. The preallocated space after the records is zero.
  */
 final class SegmentScan {
 
     private static final byte[] HEADER = "RaftLog1".getBytes(StandardCharsets.US_ASCII);
-    /** What a disk writes at once. */
+    /** The unit that a disk writes atomically. */
     private static final int SECTOR_BYTES = 512;
     private static final int MAX_LENGTH_BYTES = 5;
     private static final int MORE = 0x80;
     private static final int SEVEN_BITS = 0x7f;
 
     /**
-     * What is wrong behind the last whole record.
+     * The corruption found after the last intact record.
      *
-     * @param what for a person
-     * @param torn whether it looks like a write that was cut short: the file ends in it, or a whole sector of it was never written
+     * @param description human-readable
+     * @param torn true if it looks like a torn write: the file ends within the record, or a whole sector of the record
+     *     was never written
      */
     record Damage(String what, boolean torn) {}
 
     /**
-     * What can be read.
+     * The readable part of a segment.
      *
-     * @param lastTerm term of the last whole entry; -1 if there is none
-     * @param lastIndex its log index; one before the first if there is none
-     * @param end offset behind it
+     * @param lastTerm the term of the last intact entry; -1 if there is none
+     * @param lastIndex the log index of that entry; the segment's first index minus one if there is none
+     * @param end the offset after that entry
      */
     record Found(long lastTerm, long lastIndex, int end, Optional<Damage> damage) {}
 
@@ -53,7 +54,7 @@ final class SegmentScan {
         lastIndex = first - 1;
     }
 
-    /** Reads the whole file. */
+    /** Scans the whole file. */
     static Found read(Path file, long first) throws IOException {
         return new SegmentScan(Files.readAllBytes(file), first).scan();
     }
@@ -70,7 +71,10 @@ final class SegmentScan {
         return new Found(lastTerm, lastIndex, Math.min(position, bytes.length), damage);
     }
 
-    /** One that was cut short is nothing but the beginning of the file, with zeros behind it. */
+    /**
+     * Checks the header. A torn header, which is a prefix of the real one followed only by zeros, counts as an empty
+     * segment.
+     */
     private Optional<Damage> header() {
         int same = Arrays.mismatch(Arrays.copyOf(bytes, HEADER.length), HEADER);
         if (same < 0) {
@@ -129,7 +133,11 @@ final class SegmentScan {
         }
     }
 
-    /** A part of the file is damaged from here on; up to there it should have been written. */
+    /**
+     * Reports corruption at the current position.
+     *
+     * @param end the offset up to which the file should have been written
+     */
     private Optional<Damage> damaged(String what, long end) {
         boolean torn = end > bytes.length;
         for (int sector = position; sector < end && !torn; sector = nextSector(sector)) {

@@ -2,7 +2,7 @@ package dev.mure.manager.replication.raft.disk;
 
 import java.io.IOException;
 
-/** A snapshot file that is not what was written. */
+/** Thrown when a snapshot file is corrupt or missing. */
 public final class SnapshotDamagedException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots on disk: {@code sm/snapshot.TERM_INDEX}, each with its {@code .md5}. A snapshot is written first and only later
- * adopted, on the applying thread; Ratis sees adopted ones alone. Nothing else may lie in that directory: when another member's
- * snapshot comes in, Ratis replaces the directory as a whole.
+ * Manages the snapshots on disk: {@code sm/snapshot.TERM_INDEX}, each with an {@code .md5} file. A snapshot is first
+ * written and later adopted on the apply thread; Ratis sees only adopted snapshots. The directory must contain nothing
+ * else, because Ratis replaces it entirely when a snapshot arrives from another member.
  */
 public final class SnapshotDirectory implements StateMachineStorage {
 
@@ -37,7 +37,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private static final Pattern NAME = Pattern.compile("snapshot\\.(\\d+)_(\\d+)");
     private static final Comparator<TermIndex> BY_INDEX = Comparator.comparingLong(TermIndex::getIndex);
 
-    /** A snapshot with its place. */
+    /** A snapshot file and its log position. */
     public record Found(TermIndex position, Path file) {}
 
     private final int retained;
@@ -45,29 +45,32 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private volatile @Nullable Path directory;
     private volatile @Nullable SingleFileSnapshotInfo adopted;
 
-    /** Raised when the directory is about to be replaced: what is being written for the old one is not published. */
+    /**
+     * Incremented when the directory is about to be replaced, so that a snapshot being written for the old directory is
+     * not published.
+     */
     private int generation;
     private @Nullable SingleFileSnapshotInfo written;
 
     /**
-     * A directory that is not open yet.
+     * Creates an instance, which is usable after {@link #init}.
      *
-     * @param retained files that stay
-     * @param keys with which snapshots are written and read
+     * @param retained the number of snapshot files to retain
+     * @param keys the keys that encrypt and decrypt snapshots
      */
     public SnapshotDirectory(int retained, DataKeys keys) {
         this.retained = retained;
         this.keys = keys;
     }
 
-    /** Called before the log is opened, with nothing else running. */
+    /** Called before the log is opened, while nothing else is running. */
     @Override
     public void init(RaftStorage storage) throws IOException {
         SnapshotSwapRepair.repair(storage.getStorageDir().getRoot().toPath());
         directory = storage.getStorageDir().getStateMachineDir().toPath();
     }
 
-    /** Adopts the newest snapshot on disk, and removes what was not completed. */
+    /** Adopts the latest snapshot on disk, and deletes incomplete ones. */
     public synchronized Optional<Found> rescan() throws IOException {
         Optional<Found> newest = Optional.empty();
         for (Path path : DurableFiles.list(dir())) {
@@ -89,7 +92,10 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return !Files.exists(md5File(snapshot)) && !SnapshotFile.isWhole(snapshot);
     }
 
-    /** What lies beside a snapshot is only there for Ratis, which gives it to other members; a wrong one would keep them from taking it. */
+    /**
+     * Returns a snapshot's MD5 and repairs its digest file. That file exists only for Ratis, which sends the digest to
+     * other members; a wrong digest would make them reject the snapshot.
+     */
     private static MD5Hash digest(Path snapshot) throws IOException {
         MD5Hash digest = MD5FileUtil.computeMd5ForFile(snapshot.toFile());
         String beside =
@@ -102,9 +108,9 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Writes a snapshot. It counts once it is adopted.
+     * Writes a snapshot, which takes effect once it is adopted.
      *
-     * @return whether it was published: not if the directory was replaced meanwhile
+     * @return true if the snapshot was published; false if the directory was replaced meanwhile
      */
     public boolean write(ClusterState state, TermIndex position) throws IOException {
         int begun = generation();
@@ -114,7 +120,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return publish(begun, temporary, target, md5);
     }
 
-    /** The state in a snapshot. */
+    /** Reads the state from a snapshot. */
     public ClusterState read(Found snapshot) throws IOException {
         return SnapshotFile.read(snapshot.file(), snapshot.position(), keys);
     }
@@ -135,12 +141,15 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return generation;
     }
 
-    /** The directory is about to be replaced. Waits for a publication that is under way. */
+    /**
+     * Discards snapshots that are being written, because the directory is about to be replaced. Waits for a publication
+     * in progress.
+     */
     public synchronized void suspend() {
         generation++;
     }
 
-    /** Makes the newest written snapshot the one that Ratis sees. Applying thread only. */
+    /** Makes the latest written snapshot visible to Ratis. Apply thread only. */
     public synchronized Optional<TermIndex> adopt() {
         SingleFileSnapshotInfo next = written;
         if (next != null) {
@@ -155,17 +164,17 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return adopted;
     }
 
-    /** The newest snapshot that counts. */
+    /** Returns the latest adopted snapshot. */
     public Optional<Found> newest() {
         return Optional.ofNullable(adopted).map(info -> new Found(info.getTermIndex(), info.getFile().getPath()));
     }
 
-    /** Size of the newest snapshot that counts; 0 without one. */
+    /** Returns the size of the latest adopted snapshot; 0 if there is none. */
     public long newestBytes() {
         return newest().map(found -> found.file().toFile().length()).orElse(0L);
     }
 
-    /** Keeps the newest files; never removes the adopted one. */
+    /** Retains the newest files; never deletes the adopted snapshot. */
     @Override
     public synchronized void cleanupOldSnapshots(SnapshotRetentionPolicy policy) throws IOException {
         SingleFileSnapshotInfo newest = adopted;
@@ -207,9 +216,10 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Where the snapshot ends that has arrived whole, and is to take the place of this directory. Removes those of which only a part ever came.
+     * Returns the position of the completely received snapshot that is about to replace this directory. Deletes
+     * partially received snapshots.
      *
-     * @param arrivals a directory with one for each snapshot that the leader began to send
+     * @param incomingDir contains one subdirectory for each snapshot that the leader started to send
      */
     public static Optional<TermIndex> arrived(Path arrivals) throws IOException {
         Optional<TermIndex> whole = Optional.empty();
@@ -226,7 +236,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return whole;
     }
 
-    /** What the name of a snapshot says; empty for any other file. */
+    /** Parses the position from a snapshot's file name; empty for any other file. */
     public static Optional<TermIndex> position(Path path) {
         Matcher matcher = NAME.matcher(String.valueOf(path.getFileName()));
         return matcher.matches()

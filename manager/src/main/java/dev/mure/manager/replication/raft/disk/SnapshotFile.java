@@ -38,9 +38,9 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.MD5FileUtil;
 
 /**
- * The format of a snapshot: a {@link SnapshotHeader}, then as many {@link Envelope}d {@link SnapshotRecord}s as it says, each with
- * its length in front; then the CRC32C of all bytes before, in four bytes, high byte first. The header says how the records are
- * encrypted.
+ * Reads and writes snapshot files. The format is a {@link SnapshotHeader}, then the number of {@link SnapshotRecord}s
+ * that the header specifies, each in an {@link Envelope} and length-prefixed, then the CRC32C of all preceding bytes as
+ * 4 big-endian bytes. The header describes how the records are encrypted.
  */
 public final class SnapshotFile {
 
@@ -50,11 +50,11 @@ public final class SnapshotFile {
     private SnapshotFile() {}
 
     /**
-     * Writes a state and forces it to disk.
+     * Writes the state and syncs it to disk.
      *
-     * @param file made or replaced
-     * @param keys the newest encrypts it; in clear if there is none
-     * @return the MD5 of the file, which Ratis wants beside it
+     * @param file created or replaced
+     * @param keys the newest key encrypts the records; they are plaintext if there is no key
+     * @return the file's MD5, which Ratis expects in a digest file
      */
     public static MD5Hash write(Path file, ClusterState state, TermIndex position, DataKeys keys) throws IOException {
         MessageDigest md5 = MD5FileUtil.newMD5();
@@ -104,12 +104,12 @@ public final class SnapshotFile {
     }
 
     /**
-     * Reads a state back. Data keys that the file hands on and that are not there are kept.
+     * Reads the state, and stores any data keys from the header that this member lacks.
      *
-     * @param position what the name of the file says
-     * @throws SnapshotDamagedException if the file is not what was written
-     * @throws KeyMissingException if it is encrypted with a key that is not there
-     * @throws dev.mure.manager.state.store.UnsupportedEntryException if a newer build wrote it
+     * @param position the position according to the file name
+     * @throws SnapshotDamagedException if the file is corrupt
+     * @throws KeyMissingException if the file is encrypted with a key that this member does not have
+     * @throws dev.mure.manager.state.store.UnsupportedEntryException if a newer version wrote the file
      */
     public static ClusterState read(Path file, TermIndex position, DataKeys keys) throws IOException {
         verifyChecksum(file);
@@ -132,7 +132,7 @@ public final class SnapshotFile {
         }
     }
 
-    /** Whether a file is as it was written. */
+    /** True if the file's checksum is valid. */
     static boolean isWhole(Path file) throws IOException {
         try {
             verifyChecksum(file);
@@ -157,7 +157,7 @@ public final class SnapshotFile {
         }
     }
 
-    /** The records as they are read, so that the file is never in memory as a whole. */
+    /** Reads records lazily, so that the whole file is never in memory. */
     private static final class Records implements Iterator<SnapshotRecord> {
 
         private final CodedInputStream in;
@@ -199,7 +199,7 @@ public final class SnapshotFile {
         }
     }
 
-    /** Carries an error out of the iteration. */
+    /** Carries an {@link IOException} out of the iterator. */
     private static final class UnreadableRecord extends RuntimeException {
 
         private static final long serialVersionUID = 1L;

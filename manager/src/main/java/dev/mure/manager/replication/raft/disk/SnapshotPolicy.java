@@ -3,22 +3,28 @@ package dev.mure.manager.replication.raft.disk;
 import java.time.Duration;
 
 /**
- * When a snapshot is written, and how much of the log stays behind it. A snapshot is due when the first of the three limits is
- * reached since the one before. A start reads the newest snapshot and applies the log after it, so together they say how long it takes.
+ * Defines when a snapshot is written and how much of the log is retained. A snapshot is due as soon as one of three
+ * limits is reached since the previous snapshot. A start reads the latest snapshot and replays the log after it, so the
+ * limits also bound the startup time.
  *
- * @param entries applied log entries
- * @param bytes size of the applied entries; where the snapshot before is more than four times as large, a quarter of that, so that large
- *        states are not written over and over, and a start spends most of its time on the snapshot, which is read faster than the log
- * @param interval time, if anything was applied in it
- * @param keptEntries log entries that stay when the log is purged, so that a short absence of a member needs no snapshot
- * @param retained snapshot files that stay
+ * @param entries the limit on the number of applied entries
+ * @param bytes the limit on the size of the applied entries. It is raised to a quarter of the previous snapshot's size
+ *     if that is larger, so that large states are not rewritten constantly, and a start spends most of its time on the
+ *     snapshot, which is faster to read than the log
+ * @param interval the time limit, provided that anything was applied
+ * @param trailingEntries the number of entries retained when the log is purged, so that a briefly absent member needs
+ *     no snapshot
+ * @param retained the number of snapshot files to retain
  */
 public record SnapshotPolicy(long entries, long bytes, Duration interval, long keptEntries, int retained) {
 
-    /** 10,000 entries, 4 MiB or an hour; 5,000 entries and 3 files stay. */
+    /** Snapshots after 10,000 entries, 4 MiB or one hour; retains 5,000 entries and 3 files. */
     public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(10_000, 4L << 20, Duration.ofHours(1), 5_000, 3);
 
-    /** The default with another number of entries, everything else in proportion. */
+    /**
+     * Returns the default policy with a different entry limit; the byte limit and the trailing entries are scaled in
+     * proportion.
+     */
     public static SnapshotPolicy ofEntries(long entries) {
         return new SnapshotPolicy(entries, Math.max(1, DEFAULT.bytes * entries / DEFAULT.entries), DEFAULT.interval,
                 DEFAULT.keptEntries * entries / DEFAULT.entries, DEFAULT.retained);
@@ -31,12 +37,12 @@ public record SnapshotPolicy(long entries, long bytes, Duration interval, long k
     }
 
     /**
-     * Whether a snapshot is due.
+     * True if a snapshot is due.
      *
-     * @param entries applied since the one before
-     * @param bytes size of those entries
-     * @param since time since the one before
-     * @param newestBytes size of the one before; 0 without one
+     * @param entries the number of entries applied since the previous snapshot
+     * @param bytes the size of those entries
+     * @param elapsed the time since the previous snapshot
+     * @param previousBytes the size of the previous snapshot; 0 if there is none
      */
     public boolean isDue(long entries, long bytes, Duration since, long newestBytes) {
         return entries >= this.entries || bytes >= Math.max(this.bytes, newestBytes / 4)

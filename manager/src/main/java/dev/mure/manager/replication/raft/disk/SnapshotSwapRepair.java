@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ratis replaces {@code sm/} by an incoming snapshot with two renames: {@code sm} to {@code sm.tmpDATE}, {@code tmp/snapshot-ID} to
- * {@code sm}. A crash between them leaves no {@code sm}. The old one still fits the log, so it is put back, and the leader sends its
- * snapshot again.
+ * Recovers from a crash during snapshot installation. Ratis replaces {@code sm/} with an incoming snapshot in two
+ * renames: {@code sm} to {@code sm.tmpDATE}, then {@code tmp/snapshot-ID} to {@code sm}. A crash between them leaves no
+ * {@code sm}. The old directory still matches the log, so it is restored, and the leader resends its snapshot.
  */
 final class SnapshotSwapRepair {
 

@@ -7,21 +7,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
 
-/** The file in which Ratis keeps the newest term and whom this member voted for in it. */
+/** Reads the file in which Ratis stores the current term and this member's vote in that term. */
 public final class VoteFile {
 
     private VoteFile() {}
 
-    /** Where it is. */
+    /** Returns the file's path. */
     public static Path in(Path current) {
         return current.resolve("raft-meta");
     }
 
     /**
-     * Refuses a term that was left behind long ago: a member that forgot a term could vote in it a second time.
+     * Rejects a stale file: a member that has lost a term could vote in it a second time.
      *
-     * @param atLeast a term in which this member certainly was
-     * @throws LogDamagedException if the file can't be read, or holds an older term
+     * @param minTerm a term that this member has definitely reached
+     * @throws LogDamagedException if the file cannot be parsed, or holds an older term
      */
     public static void requireTerm(Path current, long atLeast) throws IOException {
         long term = term(in(current));
@@ -31,7 +31,7 @@ public final class VoteFile {
         }
     }
 
-    /** The newest term that this member knows; 0 if it never heard of one. */
+    /** Returns the highest term that this member has seen; 0 if none. */
     static long term(Path file) throws IOException {
         Properties properties = new Properties();
         try {

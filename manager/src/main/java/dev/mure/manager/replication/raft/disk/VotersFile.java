@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who the members are, a second time and with a checksum. Ratis keeps it without one, and starts with nobody to talk to where its own
- * file is missing or can't be read.
+ * A checksummed copy of the Raft membership. Ratis stores the membership without a checksum, and starts with no peers
+ * if its own file is missing or unreadable.
  */
 public final class VotersFile {
 
@@ -30,7 +30,7 @@ public final class VotersFile {
 
     private VotersFile() {}
 
-    /** Where it is. */
+    /** Returns the path of the copy. */
     public static Path in(RaftSettings settings) {
         return in(settings.dataDir());
     }
@@ -39,7 +39,7 @@ public final class VotersFile {
         return dataDir.resolve(FILE);
     }
 
-    /** Where Ratis has its own. */
+    /** Returns the path of Ratis' own file. */
     public static Path ofRatis(RaftSettings settings, RaftIdentity identity) {
         return ofRatis(settings.raftDir(), identity);
     }
@@ -48,7 +48,7 @@ public final class VotersFile {
         return raftDir.resolve(identity.groupId().toString()).resolve("current").resolve("raft-meta.conf");
     }
 
-    /** Notes who the members are. The older note stays if that fails. */
+    /** Records the membership. If that fails, the previous copy remains. */
     public static void write(RaftSettings settings, RaftIdentity identity, TermIndex position,
             RaftConfigurationProto voters) {
         byte[] entry = LogEntryProto.newBuilder().setTerm(position.getTerm()).setIndex(position.getIndex())
@@ -63,9 +63,9 @@ public final class VotersFile {
     }
 
     /**
-     * Gives Ratis its file back if it is not what it was. Before Ratis starts.
+     * Restores Ratis' file from the copy if it is missing, corrupt or stale. Call before Ratis starts.
      *
-     * @throws LogDamagedException if Ratis' file can't be read and there is no other
+     * @throws LogDamagedException if Ratis' file is unreadable and there is no valid copy
      */
     public static void repair(RaftSettings settings, RaftIdentity identity) throws IOException {
         Path file = ofRatis(settings, identity);
@@ -79,7 +79,9 @@ public final class VotersFile {
         }
     }
 
-    /** The members that Ratis has noted; none where this one was not admitted yet. After {@link #repair}. */
+    /**
+     * Returns the members in Ratis' file; empty if this member has not been admitted yet. Call after {@link #repair}.
+     */
     public static List<RaftPeer> members(RaftSettings settings, RaftIdentity identity) throws IOException {
         return parse(content(ofRatis(settings, identity)))
                 .map(entry -> ProtoUtils.toRaftPeers(entry.getConfigurationEntry().getPeersList()))
@@ -87,10 +89,10 @@ public final class VotersFile {
     }
 
     /**
-     * HOST:PORT of a member as it is noted; empty if it is not among them. Changes nothing.
+     * Returns the recorded HOST:PORT of a member; empty if it is not listed. Read-only.
      *
-     * @param own our file
-     * @param ofRatis the one that Ratis keeps
+     * @param copy the path of the checksummed copy
+     * @param ratisFile the path of Ratis' file
      */
     static Optional<String> addressOf(String peerId, Path own, Path ofRatis) throws IOException {
         Optional<LogEntryProto> ours = read(own, peerId);
@@ -103,7 +105,7 @@ public final class VotersFile {
                 .findFirst();
     }
 
-    /** Ratis writes first, so it may know more, and never less. */
+    /** Ratis writes its file first, so that file may be newer than the copy, but never older. */
     private static boolean isGood(LogEntryProto theirs, LogEntryProto own) {
         return theirs.getIndex() > own.getIndex() || theirs.equals(own);
     }
@@ -117,7 +119,7 @@ public final class VotersFile {
         return ByteBuffer.wrap(content).getInt() == checksum(entry, peerId) ? parse(entry) : Optional.empty();
     }
 
-    /** Nothing if there is no such file. */
+    /** Returns the file's content; empty if the file does not exist. */
     private static byte[] content(Path file) throws IOException {
         return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
     }
@@ -131,7 +133,7 @@ public final class VotersFile {
         }
     }
 
-    /** With the peer id, so that the file of a former member in the same directory is none. */
+    /** Includes the peer id, so that the file of a former member in the same directory is invalid. */
     private static int checksum(byte[] entry, String peerId) {
         CRC32C crc = new CRC32C();
         crc.update(entry);

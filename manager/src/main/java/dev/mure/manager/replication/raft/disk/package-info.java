@@ -1,4 +1,7 @@
-/** What a member keeps on disk: log, snapshots, votes, and who it is. Each file is whole or not there, whenever the process is killed. */
+/**
+ * A member's on-disk data: log, snapshots, votes and identity. Whenever the process is killed, each file is either
+ * complete or absent.
+ */
 @NullMarked
 package dev.mure.manager.replication.raft.disk;
 

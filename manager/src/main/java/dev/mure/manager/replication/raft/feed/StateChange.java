@@ -4,9 +4,10 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 
 /**
- * What a subscriber missed.
+ * The changes since a subscriber's previous update.
  *
- * @param state the newest state when it was taken
- * @param delta what differs from the state of the change before; may name too much, never too little
+ * @param state the latest state that matched the subscription when the change was taken
+ * @param delta the difference from the previous change's state; may include unchanged objects, but never omits a
+ *     changed one
  */
 public record StateChange(ClusterState state, StateDelta delta) {}

@@ -17,17 +17,17 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The applied state of this member: read it, wait for it, subscribe to what changes, and read the state clock. Readers never hold
- * up the applying thread, which is the only one that writes.
+ * Publishes this member's applied state: callers can read it, wait for it, subscribe to changes, and read the state
+ * clock. Readers never block the apply thread, which is the only writer.
  */
 public final class StateFeed {
 
     /**
-     * Where this member is.
+     * The applied position of this member.
      *
-     * @param logIndex log index of the last applied entry, transactions or not
-     * @param anchorMillis a reading of the state clock …
-     * @param anchorNanos … and our own time at that moment
+     * @param logIndex the log index of the last applied entry, whether or not it held transactions
+     * @param anchorMillis a reading of the state clock
+     * @param anchorNanos the local monotonic time of that reading
      */
     private record Position(ClusterState state, long logIndex, long anchorMillis, long anchorNanos) {
         long now(long nanos) {
@@ -43,7 +43,7 @@ public final class StateFeed {
     private volatile Position position;
 
     /**
-     * A feed that begins with the empty state.
+     * Creates a feed that starts with the empty state.
      *
      * @param nanoTime monotonic time in nanoseconds
      */
@@ -52,26 +52,29 @@ public final class StateFeed {
         position = new Position(ClusterState.empty(), -1, 0, nanoTime.getAsLong());
     }
 
-    /** The newest applied state. */
+    /** Returns the latest applied state. */
     public ClusterState current() {
         return position.state;
     }
 
-    /** Log index of the last applied entry; −1 before the first. Not the state index that clients see. */
+    /**
+     * Returns the log index of the last applied entry; -1 before the first. This is not the state index that clients
+     * see.
+     */
     public long logIndex() {
         return position.logIndex;
     }
 
     /**
-     * The state clock now, in milliseconds: its last applied reading plus the time since. On the leader of an open term it never
-     * goes back; on a follower it may by the delay of a commit.
+     * Returns the state clock in milliseconds: the last applied reading plus the time elapsed since. It is monotonic on
+     * the leader of an open term; on a follower it may step back by the latency of a commit.
      */
     public long now() {
         return position.now(nanoTime.getAsLong());
     }
 
     /**
-     * Waits until the state has that index or a higher one.
+     * Waits until the state index is at least the given one.
      *
      * @param stateIndex as in {@link ClusterState#index()}
      */
@@ -79,29 +82,29 @@ public final class StateFeed {
         return await(at -> at.state.index(), stateIndex, timeout, "state index");
     }
 
-    /** Waits until there is a later state than that, and for a minute at most. */
+    /** Waits for a state newer than {@code seen}, for at most a minute. */
     public void awaitAfter(ClusterState seen) throws InterruptedException {
         try {
             ClusterState _ = awaitIndex(seen.index() + 1, Duration.ofMinutes(1));
         } catch (TimeoutException e) {
-            // Nothing happens, which is no fault.
+            // An idle cluster is not an error.
         }
     }
 
     /**
-     * Waits until the log is applied that far.
+     * Waits until the log is applied up to the given index.
      *
-     * @param logIndex as {@link ReadBarrier#readIndex} gives it
+     * @param logIndex as returned by {@link ReadBarrier#readIndex}
      */
     public ClusterState awaitLog(long logIndex, Duration timeout) throws TimeoutException, InterruptedException {
         return await(Position::logIndex, logIndex, timeout, "log index");
     }
 
     /**
-     * Subscribes to what is applied from now on. Take {@link #current()} after this call to miss nothing.
+     * Subscribes to changes applied from now on. To miss nothing, read {@link #current()} after this call.
      *
-     * @param name for diagnosis
-     * @param concern which changes the subscriber is woken for; asked on the applying thread, so it must be quick
+     * @param name for diagnostics
+     * @param filter selects the changes that wake the subscriber; runs on the apply thread, so it must be fast
      */
     public Subscription subscribe(String name, Predicate<StateDelta> concern) {
         Subscription subscription = new Subscription(name, concern, subscriptions::remove);
@@ -110,9 +113,10 @@ public final class StateFeed {
     }
 
     /**
-     * The applying thread has a new state.
+     * Publishes a new state. Called by the apply thread.
      *
-     * @param own this member proposed it in the term in which it was applied, so its clock came from here
+     * @param proposedLocally true if this member proposed the entry in the term in which it was applied, so that its
+     *     clock reading is local
      */
     public void applied(ClusterState state, StateDelta delta, long logIndex, boolean own) {
         publish(anchored(state, logIndex, own));
@@ -121,21 +125,22 @@ public final class StateFeed {
         }
     }
 
-    /** The applying thread passed an entry that is not ours. */
+    /** Advances the log index past one of Ratis' internal entries. Called by the apply thread. */
     public void passed(long logIndex) {
         Position before = position;
         publish(new Position(before.state, logIndex, before.anchorMillis, before.anchorNanos));
     }
 
-    /** The state was replaced by that of a snapshot. */
+    /** Publishes a state that was restored from a snapshot. */
     public void restored(ClusterState state, long logIndex) {
         publish(new Position(state, logIndex, state.clockMillis(), nanoTime.getAsLong()));
         subscriptions.forEach(subscription -> subscription.offer(state, StateDelta.RESTORED));
     }
 
     /**
-     * An entry says what the clock was when it was decided, and that was a commit's delay ago. To begin there again with every
-     * entry would make the clock slow down under load; so the leader, from whom the reading came, keeps its own count.
+     * Returns the new position with its clock anchor. An entry carries the clock reading from when it was decided, one
+     * commit latency ago. Re-anchoring at every entry would slow the clock down under load, so the leader, which
+     * produced the reading, keeps its own anchor.
      */
     private Position anchored(ClusterState state, long logIndex, boolean own) {
         Position before = position;

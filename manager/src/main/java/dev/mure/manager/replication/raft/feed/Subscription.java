@@ -12,12 +12,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What changes and concerns one subscriber. Changes that it did not take yet are merged into one, so a slow subscriber holds nothing back
- * and misses nothing. One thread takes; any thread may close.
+ * Delivers the state changes that match one subscriber's filter. Pending changes are merged into one, so a slow
+ * subscriber neither blocks the publisher nor misses anything. One thread consumes; any thread may close.
  */
 public final class Subscription implements AutoCloseable {
 
-    /** With more ids than this waiting, they are dropped for "everything may differ": merging costs the applying thread. */
+    /**
+     * A pending delta with more ids than this is replaced by "everything may have changed", because merging costs time
+     * on the apply thread.
+     */
     static final int MAX_IDS = 20_000;
 
     private final String name;
@@ -34,8 +37,8 @@ public final class Subscription implements AutoCloseable {
     }
 
     /**
-     * Waits for a change and takes it. For those who take all of them: the timer that a virtual thread sets for each wait with a deadline
-     * costs as much as the wake-up.
+     * Waits for the next change. Preferred for subscribers that consume every change: the timer that a virtual thread
+     * sets for a timed wait costs as much as the wake-up itself.
      *
      * @return empty if the subscription was closed
      */
@@ -50,9 +53,9 @@ public final class Subscription implements AutoCloseable {
     }
 
     /**
-     * Waits for a change for so long at most, and takes it.
+     * Waits for the next change, for at most the given time.
      *
-     * @return empty if there was none in that time, or if the subscription was closed
+     * @return empty on timeout, or if the subscription was closed
      */
     public Optional<StateChange> take(Duration timeout) throws InterruptedException {
         Deadline deadline = Deadline.in(timeout);
@@ -73,7 +76,7 @@ public final class Subscription implements AutoCloseable {
         return change;
     }
 
-    /** Ends it; a waiting {@link #take} returns at once. */
+    /** Cancels the subscription; a blocked {@link #take} returns immediately. */
     @Override
     public void close() {
         closed = true;
@@ -81,7 +84,7 @@ public final class Subscription implements AutoCloseable {
         wake();
     }
 
-    /** Called by the applying thread only. Never blocks. */
+    /** Called only by the apply thread. Never blocks. */
     void offer(ClusterState state, StateDelta delta) {
         if (!concern.test(delta)) {
             return;

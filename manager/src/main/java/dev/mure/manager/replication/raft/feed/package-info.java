@@ -1,4 +1,4 @@
-/** The applied state, for those who follow it. */
+/** Publishes the applied state to readers and subscribers. */
 @NullMarked
 package dev.mure.manager.replication.raft.feed;
 

@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Whether a voter may be taken out of the group. The words are Docker's. */
+/** Checks that a voter can safely be removed from the group. The messages are Docker's. */
 public final class RemovalRule {
 
     private RemovalRule() {}
 
     /**
-     * What speaks against it; empty if nothing does. The others must be able to go on without the one that leaves: more than half
-     * of them have to answer.
+     * Returns the reason why the voter must not be removed; empty if it may be. The remaining voters must have a
+     * quorum: more than half of them must be responsive.
      *
-     * @param answers whether a voter can be counted on, by its peer id
+     * @param isResponsive tests a voter by its peer id
      */
     public static Optional<String> obstacle(Voters voters, String leaving, Predicate<String> answers) {
         List<String> others =

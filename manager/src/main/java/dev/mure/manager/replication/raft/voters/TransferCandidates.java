@@ -5,18 +5,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/** Who may take over leadership when it is given up on purpose. */
+/** Selects the candidates for a leadership transfer. */
 public final class TransferCandidates {
 
     private TransferCandidates() {}
 
     /**
-     * The other voters that answer, the one that is to be asked first in front: who has most of the log leads soonest, for the rest
-     * has to be sent first.
+     * Returns the other responsive voters, best candidate first. The most up-to-date voter can take over soonest,
+     * because missing entries must be sent first.
      *
-     * @param answers what the leader heard that gives up
-     * @param committed log index up to which each member is known to have committed
-     * @param answering a voter that was silent for longer is left out
+     * @param responses the followers' responses to the outgoing leader
+     * @param commitIndexes each member's known commit index
+     * @param maxSilence voters that have not responded for longer are omitted
      */
     public static List<String> inOrder(Voters voters, PeerResponses answers, Map<String, Long> committed,
             Duration answering) {

@@ -1,9 +1,9 @@
 package dev.mure.manager.replication.raft.voters;
 
 /**
- * A member that votes.
+ * A voting member.
  *
  * @param peerId {@code <node id>-<incarnation>}
- * @param address {@code HOST:PORT} of its Raft traffic
+ * @param address the {@code HOST:PORT} for its Raft traffic
  */
 public record Voter(String peerId, String address) {}

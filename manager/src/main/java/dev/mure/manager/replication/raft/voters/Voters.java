@@ -6,11 +6,11 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Who votes. While the members are being changed, both the old and the new set have a say.
+ * The voting configuration. During a membership change both the old and the new set vote (joint consensus).
  *
- * @param current the members
- * @param previous the members before a change that is under way; else empty
- * @param logIndex log index of the entry that set them
+ * @param current the members; during a change, the new set
+ * @param previous the old set during a change; otherwise empty
+ * @param logIndex the log index of the configuration entry
  */
 public record Voters(Set<Voter> current, Set<Voter> previous, long logIndex) {
     public Voters {
@@ -18,7 +18,7 @@ public record Voters(Set<Voter> current, Set<Voter> previous, long logIndex) {
         previous = Set.copyOf(previous);
     }
 
-    /** Whether those that fulfil the condition are a majority, of both sets if there are two. */
+    /** True if the voters that satisfy the condition are a majority; during a change, of both sets. */
     public boolean majority(Predicate<String> condition) {
         return majority(current, condition) && (previous.isEmpty() || majority(previous, condition));
     }
@@ -31,7 +31,7 @@ public record Voters(Set<Voter> current, Set<Voter> previous, long logIndex) {
         return all().stream().filter(voter -> voter.peerId().equals(peerId)).findAny();
     }
 
-    /** Old and new members, each once, by id. */
+    /** Returns the union of the old and new members, one per id. */
     public Set<Voter> all() {
         TreeMap<String, Voter> byId = new TreeMap<>();
         previous.forEach(voter -> byId.put(voter.peerId(), voter));

@@ -1,4 +1,4 @@
-/** Who votes, and what the others need to go on without one. Pure. */
+/** The voting configuration, and the rules for removing a voter or transferring leadership. Pure. */
 @NullMarked
 package dev.mure.manager.replication.raft.voters;
 

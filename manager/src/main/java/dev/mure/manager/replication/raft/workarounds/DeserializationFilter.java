@@ -4,10 +4,11 @@ import java.io.ObjectInputFilter;
 import java.util.Set;
 
 /**
- * What Java serialisation may make in a manager's process: Ratis sends the exceptions of its members as serialised objects, and nothing
- * else here uses it. Peers are authenticated, but a manager that somebody has taken over should get no further by it. Lets through
- * exceptions of the JDK's {@code java} packages and of Ratis, and what is in every exception, up to limits far above what they need.
- * What Ratis answers its clients with, of which there are none here, has more in it and is not let through.
+ * Restricts Java deserialization in a manager process. Ratis sends exceptions between members as serialized objects,
+ * and nothing else here uses serialization. Peers are authenticated, but a compromised manager should not be able to
+ * escalate through it. Allows exceptions from the JDK's {@code java} packages and from Ratis, and the classes that
+ * every exception contains, within limits far above what they need. Ratis' replies to its clients, of which there are
+ * none here, contain other classes and are rejected.
  */
 public final class DeserializationFilter implements ObjectInputFilter {
 
@@ -16,7 +17,7 @@ public final class DeserializationFilter implements ObjectInputFilter {
     static final long MAX_ARRAY = 10_000;
     static final long MAX_DEPTH = 50;
 
-    /** Parts of {@link Throwable}, and of the exceptions of members. */
+    /** Classes contained in a {@link Throwable} and in the exceptions that members send. */
     private static final Set<String> PARTS = Set.of("java.lang.StackTraceElement", "java.lang.String",
             "java.lang.Number", "java.lang.Long", "java.lang.Integer", "java.lang.Boolean", "java.lang.Enum",
             "java.util.ArrayList", "java.util.Collections$EmptyList", "java.util.Collections$UnmodifiableList",
@@ -25,12 +26,12 @@ public final class DeserializationFilter implements ObjectInputFilter {
 
     private DeserializationFilter() {}
 
-    /** A filter for one stream. */
+    /** Returns a filter for one stream. */
     static ObjectInputFilter filter() {
         return new DeserializationFilter();
     }
 
-    /** Applies to the whole process from now on, unless whoever started it has set {@code jdk.serialFilter}. */
+    /** Installs the filter for the whole process, unless {@code jdk.serialFilter} was set at startup. */
     public static void everywhere() {
         if (ObjectInputFilter.Config.getSerialFilter() == null) {
             ObjectInputFilter.Config.setSerialFilter(filter());

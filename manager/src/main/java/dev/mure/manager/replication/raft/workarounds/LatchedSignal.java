@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * A signal that is kept for one who begins to wait only after it. Ratis' own is lost then: an entry that is appended just while its
- * sender goes to sleep would lie there until the next heartbeat.
+ * A signal that is retained for a thread that starts waiting only afterwards. Ratis' own signal is lost in that case:
+ * an entry appended just as the log appender goes to sleep would not be sent until the next heartbeat.
  */
 final class LatchedSignal extends AwaitForSignal {
 
@@ -22,7 +22,7 @@ final class LatchedSignal extends AwaitForSignal {
         signals.drainPermits();
     }
 
-    /** Returns whether there was a signal since the last call, or came one within that time. */
+    /** Returns true if a signal arrived since the last call, or arrives within the timeout. */
     @Override
     public boolean await(long time, TimeUnit unit) throws InterruptedException {
         boolean signalled = signals.tryAcquire(time, unit);

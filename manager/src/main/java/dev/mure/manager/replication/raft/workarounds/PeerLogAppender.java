@@ -18,13 +18,13 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
 
-/** Ratis' sender of log and snapshots to one follower, with what it does otherwise. */
+/** Ratis' log appender, which sends entries and snapshots to one follower, with Mure's workarounds. */
 final class PeerLogAppender extends GrpcLogAppender {
 
     private final LatchedSignal signal = new LatchedSignal(this);
-    /** Log index up to which the follower has taken note, or will, that the log is committed. */
+    /** The highest commit index that the follower has been sent and has recorded, or will record. */
     private volatile long told = RaftLog.INVALID_LOG_INDEX;
-    /** When the follower first heard from this sender, in the JVM's own time; empty before. */
+    /** The {@link System#nanoTime} of this appender's first request to the follower; empty before that. */
     private volatile OptionalLong begun = OptionalLong.empty();
 
     PeerLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
@@ -37,9 +37,9 @@ final class PeerLogAppender extends GrpcLogAppender {
     }
 
     /**
-     * Ratis calls this when there is a new entry, when something was committed, and when the follower has answered. Most of the time
-     * nothing follows from it, and to wake the sending thread for that would cost each write more than what it does. The last answers come
-     * when the sender has ended and the log is closed.
+     * Wakes the sender thread only if there is something to send. Ratis calls this on every new entry, commit and
+     * follower response. Usually nothing needs to be sent, and the wake-up would cost each write more than the work
+     * itself. The last responses arrive after the appender has stopped and the log is closed.
      */
     @Override
     public void notifyLogAppender() {
@@ -49,8 +49,9 @@ final class PeerLogAppender extends GrpcLogAppender {
     }
 
     /**
-     * The follower is told soon how far the log is committed. By itself Ratis tells it with the next entry, or with the next heartbeat,
-     * half an election timeout later: so long the agents of a follower would wait for an order, and its readers for a write.
+     * Sends a new commit index to the follower promptly. Ratis would send it only with the next entry, or with the next
+     * heartbeat half an election timeout later; the follower's agents would wait that long for an assignment, and its
+     * readers for a write.
      */
     @Override
     public long getHeartbeatWaitTimeMs() {
@@ -62,8 +63,9 @@ final class PeerLogAppender extends GrpcLogAppender {
     }
 
     /**
-     * A term begins with an entry, and that shows a follower who leads as well as a heartbeat does. Ratis has a heartbeat go first, on a
-     * connection of its own, and nobody could write until that is made.
+     * Delays the first heartbeat of a term. A term starts with an entry, which announces the leader as well as a
+     * heartbeat does. Ratis would send a heartbeat first, on a separate connection, and all writes would wait until
+     * that connection is established.
      */
     private long firstHeartbeatWaitTimeMs() {
         long period = getServer().properties().minRpcTimeoutMs() / 2;
@@ -74,7 +76,10 @@ final class PeerLogAppender extends GrpcLogAppender {
         return period - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since.getAsLong());
     }
 
-    /** A follower takes note of a commit only as far as it has the log on its disk. While an entry is on its way a heartbeat speaks of none. */
+    /**
+     * True if the follower should be sent a newer commit index now. A follower accepts a commit index only as far as it
+     * has the log on disk, and a heartbeat carries none while an entry is in flight.
+     */
     private boolean hasNews() {
         long committed = getRaftLog().getLastCommittedIndex();
         return told < committed
@@ -84,13 +89,13 @@ final class PeerLogAppender extends GrpcLogAppender {
                 && !hasAppendEntries();
     }
 
-    /** The next message to the follower; null, as Ratis has it, if there is nothing to say. */
+    /** Returns the next request for the follower; null, as in Ratis, if there is nothing to send. */
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
             throws RaftLogIOException {
         AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
         if (request != null) {
-            // What is only to show that the leader lives, while an entry is on its way, says nothing of commits.
+            // A pure liveness heartbeat, sent while an entry is in flight, carries no commit index.
             told = Math.max(told, request.getLeaderCommit());
             if (begun.isEmpty()) {
                 begun = OptionalLong.of(System.nanoTime());
@@ -100,9 +105,10 @@ final class PeerLogAppender extends GrpcLogAppender {
     }
 
     /**
-     * Whether the follower has the entry by which it is a member, or gets it now. Ratis lets it take part as soon as that entry is written
-     * here. If it heard nothing more then, it would stand for election, find that it is no member, and close itself, and the leader would
-     * wait for its vote for ever.
+     * True if the follower has the configuration entry that makes it a member, or receives it with this request. Ratis
+     * lets the follower participate as soon as the leader has written that entry. If the follower then received nothing
+     * more, it would start an election, find that it is not a member and close itself, and the leader would wait for
+     * its vote forever.
      */
     private boolean knowsItself(AppendEntriesRequestProto request) {
         return getFollower().getMatchIndex() >= getServer().getRaftConf().getLogEntryIndex()
@@ -110,8 +116,9 @@ final class PeerLogAppender extends GrpcLogAppender {
     }
 
     /**
-     * Says who the members are with the first and the last part only. Ratis says it with each, and each time the follower forces it to its
-     * disk: with parts as small as they must be, see {@link RatisProperties}, that would take longer than the snapshot.
+     * Includes the membership configuration only in the first and the last chunk. Ratis includes it in every chunk, and
+     * the follower syncs it to disk each time: with chunks as small as they must be (see {@link RatisProperties}), that
+     * would take longer than the snapshot itself.
      */
     @Override
     public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(String requestId, SnapshotInfo snapshot) {

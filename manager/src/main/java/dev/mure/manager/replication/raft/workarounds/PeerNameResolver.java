@@ -13,8 +13,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusOr;
 
 /**
- * Looks up members whose names have underscores, as those of containers, which gRPC refuses. Ratis has a gRPC of its own, so that what
- * {@link dev.mure.trust.grpc.ManagerConnection} does for ours has to be said to it again.
+ * Resolves peers whose host names contain underscores, as container names do, which gRPC rejects. Ratis has its own
+ * shaded gRPC, so the workaround that {@link dev.mure.trust.grpc.ManagerConnection} applies to Mure's gRPC must be
+ * repeated here.
  */
 public final class PeerNameResolver extends NameResolverProvider {
 
@@ -27,7 +28,7 @@ public final class PeerNameResolver extends NameResolverProvider {
         this.usual = usual;
     }
 
-    /** Has Ratis use it, from now on and in the whole process. */
+    /** Registers this resolver with Ratis' gRPC, for the whole process. */
     public static void use() {
         NameResolverRegistry registry = NameResolverRegistry.getDefaultRegistry();
         registry.register(new PeerNameResolver(registry.getProviderForScheme(DNS)));
@@ -94,7 +95,7 @@ public final class PeerNameResolver extends NameResolverProvider {
 
         @Override
         public void shutdown() {
-            // Each look-up ends by itself.
+            // Each lookup thread terminates by itself.
         }
     }
 }

@@ -20,9 +20,10 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis serves clients and administrators on the port of its members: whoever reaches it could write to the log or change the
- * members. We do both from inside the process, so nobody outside has any business there, nor has a member that was removed. It is told so,
- * for whoever was away meanwhile hears it from nobody else.
+ * Rejects all calls on the Raft port except the peer protocol. Ratis also serves clients and administrators on that
+ * port, so anyone who reached it could write to the log or change the membership; Mure does both in-process. Calls from
+ * removed members are rejected too, with a distinct status, because a member that was offline during its removal has no
+ * other way to learn of it.
  */
 public final class PeerOnlyFilter implements GrpcServices.Customizer {
 
@@ -30,12 +31,16 @@ public final class PeerOnlyFilter implements GrpcServices.Customizer {
 
     private final Predicate<X509Certificate> removed;
 
-    /** @param removed whether who shows that certificate was removed from the cluster */
+    /**
+     * Creates the filter.
+     *
+     * @param isRemoved tests if a certificate belongs to a member that was removed from the cluster
+     */
     public PeerOnlyFilter(Predicate<X509Certificate> removed) {
         this.removed = removed;
     }
 
-    /** Whether a call to another member failed because that one says that the caller was removed. */
+    /** True if a call to a peer failed because the peer reported that the caller was removed. */
     public static boolean saysRemoved(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof StatusRuntimeException answer
@@ -70,7 +75,7 @@ public final class PeerOnlyFilter implements GrpcServices.Customizer {
             return new ServerCall.Listener<>() {};
         }
 
-        /** What the handshake has accepted; empty without TLS. */
+        /** Returns the peer certificate that the handshake accepted; empty without TLS. */
         private static Optional<X509Certificate> certificate(ServerCall<?, ?> call) {
             SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
             try {

@@ -12,20 +12,23 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
-/** Ratis' gRPC between members, with our {@link PeerLogAppender}. Public, for Ratis makes it by its name. */
+/**
+ * Ratis' gRPC transport between members, using {@link PeerLogAppender}. Public, because Ratis instantiates it by class
+ * name.
+ */
 public final class PeerRpc implements RpcType {
 
-    /** Has a server use it. */
+    /** Configures a server to use this transport. */
     public static void use(RaftProperties properties) {
         RaftConfigKeys.Rpc.setType(properties, new PeerRpc());
     }
 
-    /** Whether a call failed since nobody answered. */
+    /** True if a call failed without any response from the peer. */
     public static boolean isUnanswered(Exception failure) {
         return isUnconnected(failure) || code(failure) == Status.Code.DEADLINE_EXCEEDED;
     }
 
-    /** Whether a call failed since there was no connection. */
+    /** True if a call failed because there was no connection. */
     public static boolean isUnconnected(Exception failure) {
         return code(failure) == Status.Code.UNAVAILABLE;
     }

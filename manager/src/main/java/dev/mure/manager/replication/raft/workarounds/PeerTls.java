@@ -10,11 +10,12 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 
 /**
- * How members show themselves to each other and whom they accept. Each side must show a certificate.
+ * The mutual TLS configuration between members.
  *
- * @param keys asked at each handshake, so that certificates can be exchanged
- * @param peers accepts managers of this cluster and nobody else
- * @param removed whether who shows that certificate was removed from the cluster: asked at every call, and told to who makes it
+ * @param keys queried at every handshake, so that certificates can be rotated
+ * @param peers accepts only managers of this cluster
+ * @param removed tests if a certificate belongs to a member that was removed from the cluster; checked on every call,
+ *     and reported to the caller
  */
 public record PeerTls(X509ExtendedKeyManager keys, X509ExtendedTrustManager peers,
         Predicate<X509Certificate> removed) {

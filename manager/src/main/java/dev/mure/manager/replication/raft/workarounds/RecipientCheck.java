@@ -19,8 +19,9 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 
 /**
- * Answers what is meant for this member. Ratis does not look whom a message is for: a member that lost its disk and came back at its old
- * address as a new one would vote, and acknowledge entries, for the old one too, and so count twice.
+ * Rejects messages that are addressed to another peer id. Ratis does not check the recipient: a member that lost its
+ * disk and rejoined at its old address under a new id would also vote and acknowledge entries for the old id, and so
+ * count twice.
  */
 public final class RecipientCheck implements GrpcServices.Customizer {
 
@@ -28,7 +29,11 @@ public final class RecipientCheck implements GrpcServices.Customizer {
     private final String peerId;
     private final GrpcServices.Customizer others;
 
-    /** @param others what else is to be done with the services */
+    /**
+     * Creates the check.
+     *
+     * @param delegate further customization of the services
+     */
     public RecipientCheck(String peerId, GrpcServices.Customizer others) {
         this.peerId = peerId;
         this.others = others;

@@ -1,4 +1,4 @@
-/** What Ratis does otherwise than a cluster in production needs it, and who may talk to it. */
+/** Workarounds for Ratis behaviour that does not suit a production cluster, and access control for the Raft port. */
 @NullMarked
 package dev.mure.manager.replication.raft.workarounds;
 

@@ -35,7 +35,7 @@ import dev.mure.trust.CredentialRenewal;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.ConfirmationCall;
 import dev.mure.trust.grpc.LeaveCall;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.ManagerConnection;
@@ -71,7 +71,7 @@ final class Agent {
 
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
 
-    private static final Duration ENGINE_PERIOD = Duration.ofSeconds(2);
+    private static final Duration ENGINE_POLL_INTERVAL = Duration.ofSeconds(2);
     /**
      * Maximum wait for the first engine check. Shorter than the grace period after which the tasks of an absent node
      * are replaced.
@@ -79,22 +79,22 @@ final class Agent {
     private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
     /** Maximum wait at shutdown for accepted connections that have not reached their task yet. */
-    private static final Duration LAST_WAYS = Duration.ofSeconds(3);
+    private static final Duration PENDING_DIAL_TIMEOUT = Duration.ofSeconds(3);
 
     private final String nodeId;
     private final String nodeName;
-    private final List<String> join;
+    private final List<String> joinAddresses;
     private final AgentEnrolment enrolment;
     private final ContainerRuntime runtime;
     private final Optional<DockerNetworks> engineNetworks;
     private final ClusterFile cluster;
-    private final Path meshKey;
-    private final int imageLimit;
+    private final Path meshKeyFile;
+    private final int imageCleanupPercent;
     private final List<GenericResource> resources;
-    private final TunnelOptions door;
+    private final TunnelOptions tunnelOptions;
     private final Optional<DockerSocketProxy> dockerProxy;
     private final SecureRandom random = new SecureRandom();
-    private volatile Optional<IngressProxy> remaining = Optional.empty();
+    private volatile Optional<IngressProxy> ingressToDrain = Optional.empty();
 
     /**
      * Creates an agent without starting it.
@@ -107,88 +107,88 @@ final class Agent {
      */
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
-            Path meshKey, int imageLimit, List<GenericResource> resources, TunnelOptions door,
+            Path meshKeyFile, int imageCleanupPercent, List<GenericResource> resources, TunnelOptions tunnelOptions,
             Optional<DockerSocketProxy> dockerProxy) {
         this.enrolment = enrolment;
         this.nodeId = enrolment.nodeId();
         this.nodeName = enrolment.nodeName();
-        this.join = enrolment.join();
+        this.joinAddresses = enrolment.joinAddresses();
         this.runtime = runtime;
         this.engineNetworks = engineNetworks;
         this.cluster = cluster;
-        this.meshKey = meshKey;
-        this.imageLimit = imageLimit;
+        this.meshKeyFile = meshKeyFile;
+        this.imageCleanupPercent = imageCleanupPercent;
         this.resources = List.copyOf(resources);
-        this.door = door;
+        this.tunnelOptions = tunnelOptions;
         this.dockerProxy = dockerProxy;
     }
 
-    void run() throws WrongClusterException, EnrolmentRefusedException, IOException, InterruptedException {
+    void run() throws WrongClusterException, EnrolmentRejectedException, IOException, InterruptedException {
         SessionSettings settings = SessionSettings.defaults();
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         try (runtime;
                 cluster;
-                TaskNetworking networks = new TaskNetworking(engineNetworks, nodeId, meshKey);
+                TaskNetworking networks = new TaskNetworking(engineNetworks, nodeId, meshKeyFile);
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, outbox, SupervisionSettings.defaults(),
-                        cluster.record().isSettled(nodeId), () -> cluster.update(record -> record.settled(nodeId)));
-                EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_PERIOD);
-                ImageCleanup images = new ImageCleanup(imageLimit, runtime.images(),
-                        new DataDisks(() -> engine.engine().map(RuntimeDescription::data).orElse(List.of())))) {
-            JoinResult joined = enrolment.enter(managers());
-            remember(joined);
-            tellSystemd();
-            NodeTls tls = new NodeTls(joined.credentials());
-            SslContext secured = GrpcTls.client(tls);
-            SslContext unshown = GrpcTls.unshown(tls);
+                        cluster.record().isCleanedUp(nodeId), () -> cluster.update(record -> record.withCleanedUpNode(nodeId)));
+                EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
+                ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
+                        new DataDisks(() -> engine.description().map(RuntimeDescription::dataDirectories).orElse(List.of())))) {
+            JoinResult joinResult = enrolment.enrol(managers());
+            recordJoin(joinResult);
+            notifySystemdReady();
+            NodeTls tls = new NodeTls(joinResult.credentials());
+            SslContext sslContext = GrpcTls.client(tls);
+            SslContext anonymousSslContext = GrpcTls.anonymousClient(tls);
             TaskStreams streams = new TaskStreams(runtime,
                     () -> new NodeScope(cluster.record().clusterId(), nodeId),
-                    address -> ManagerConnection.to(address, secured)
-                            .flowControlWindow(TaskStreams.UNREAD_BYTES)
+                    address -> ManagerConnection.channelBuilder(address, sslContext)
+                            .flowControlWindow(TaskStreams.FLOW_CONTROL_WINDOW_BYTES)
                             .build());
             CredentialRenewal renewal =
                     new CredentialRenewal(enrolment.directory(), tls,
-                            request -> byAnyManager(secured, channel -> RenewalCall.on(channel, request)),
-                            request -> byAnyManager(unshown, channel -> ReissueCall.on(channel, nodeId, request)),
-                            root -> byAnyManager(secured, channel -> {
-                                ConfirmationCall.on(channel, root);
+                            request -> callAnyManager(sslContext, channel -> RenewalCall.send(channel, request)),
+                            request -> callAnyManager(anonymousSslContext, channel -> ReissueCall.send(channel, nodeId, request)),
+                            root -> callAnyManager(sslContext, channel -> {
+                                ConfirmationCall.send(channel, root);
                                 return root;
                             }), random);
-            SwarmLeaver departure = new SwarmLeaver(tasks, ended -> leave(secured, ended),
+            SwarmLeaver leaver = new SwarmLeaver(tasks, stopped -> leave(sslContext, stopped),
                     Thread.currentThread()::interrupt);
-            engine.awaitFirstLook(ENGINE_TIMEOUT);
+            engine.awaitFirstPoll(ENGINE_TIMEOUT);
             images.start();
-            log.info("Node {} ({}) joins by {}", nodeId, nodeName, String.join(", ", join));
-            NodeDescription machine = machine();
-            IngressProxy traffic = new IngressProxy(nodeId, tls,
-                    new LocalTaskDialer(tasks::serving, runtime::endpoint, tasks::portsOfEngine), door,
-                    this::managers, networks.answers());
-            streams.endLeftovers();
+            log.info("Node {} ({}) joins by {}", nodeId, nodeName, String.join(", ", joinAddresses));
+            NodeDescription hostDescription = describeHost();
+            IngressProxy ingress = new IngressProxy(nodeId, tls,
+                    new LocalTaskDialer(tasks::servingContainer, runtime::endpoint, tasks::enginePorts), tunnelOptions,
+                    this::managers, networks.returnPath());
+            streams.killLeftovers();
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
             SessionClient session = new SessionClient(nodeId, nodeName,
-                    () -> description(machine, engine.engine(), traffic, networks), join,
+                    () -> describeNode(hostDescription, engine.description(), ingress, networks), joinAddresses,
                     cluster,
                     tasks, outbox, new QueryHandler(runtime, streams, tasks), images,
-                    new RouteAssembler(traffic, networks, overlays),
-                    address -> dial(secured, address), settings, new Random(),
-                    standing -> follow(standing, renewal, departure), engine::trouble, networks::containers);
-            Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> renewAsLongAsItRuns(renewal));
-            remaining = Optional.of(traffic);
-            try (streams; AgentAdminServer operators = new AgentAdminServer(enrolment.directory(), departure)) {
-                operators.start();
-                traffic.start();
-                networks.begin(tasks, traffic);
+                    new RouteAssembler(ingress, networks, overlays),
+                    address -> dial(sslContext, address), settings, new Random(),
+                    standing -> onNodeStanding(standing, renewal, leaver), engine::problem, networks::containers);
+            Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").start(() -> runRenewalLoop(renewal));
+            ingressToDrain = Optional.of(ingress);
+            try (streams; AgentAdminServer adminServer = new AgentAdminServer(enrolment.directory(), leaver)) {
+                adminServer.start();
+                ingress.start();
+                networks.start(tasks, ingress);
                 dockerProxy.ifPresent(
-                        proxy -> proxy.start(nodeId, nodeName, traffic::address, () -> cluster.record().managers(),
+                        proxy -> proxy.start(nodeId, nodeName, ingress::tunnelAddress, () -> cluster.record().managers(),
                                 overlays));
                 try {
-                    runUntilItLeft(session, departure, networks);
+                    runUntilLeft(session, leaver, networks);
                 } finally {
                     dockerProxy.ifPresent(DockerSocketProxy::close);
                     networks.closePorts();
-                    traffic.finish(LAST_WAYS);
+                    ingress.stopAccepting(PENDING_DIAL_TIMEOUT);
                 }
             } finally {
-                renewing.interrupt();
+                renewalThread.interrupt();
             }
         }
     }
@@ -197,54 +197,54 @@ final class Agent {
      * Lets the connections that were open when {@link #run} returned finish, for at most the timeout: those to
      * published ports and those of Docker clients.
      */
-    void keepConnections(Duration limit) throws InterruptedException {
-        Deadline end = Deadline.in(limit);
-        if (remaining.isPresent()) {
-            try (IngressProxy traffic = remaining.get()) {
-                if (traffic.open() > 0) {
+    void drainConnections(Duration timeout) throws InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
+        if (ingressToDrain.isPresent()) {
+            try (IngressProxy ingress = ingressToDrain.get()) {
+                if (ingress.openConnections() > 0) {
                     log.info("Connections to published ports that may go on for {}: {}",
-                            GoDuration.print(limit), traffic.open());
+                            GoDuration.format(timeout), ingress.openConnections());
                 }
-                traffic.awaitEnd(limit);
+                ingress.awaitDrained(timeout);
             }
         }
         if (dockerProxy.isPresent()) {
-            dockerProxy.get().awaitTermination(end.left());
+            dockerProxy.get().awaitTermination(deadline.remaining());
         }
     }
 
     /**
      * Reports readiness to systemd: from here on the node is a cluster member, whether or not a manager is reachable.
      */
-    private static void tellSystemd() {
+    private static void notifySystemdReady() {
         try {
-            SystemdNotify.ready();
+            SystemdNotify.notifyReady();
         } catch (IOException e) {
             log.warn("{}", e.getMessage(), e);
         }
     }
 
-    private void runUntilItLeft(SessionClient session, SwarmLeaver departure, TaskNetworking networks)
+    private void runUntilLeft(SessionClient session, SwarmLeaver leaver, TaskNetworking networks)
             throws WrongClusterException, IOException, InterruptedException {
         try {
             session.run();
         } catch (InterruptedException e) {
-            if (!departure.isEmpty()) {
+            if (!leaver.isDrained()) {
                 throw e;
             }
-            departure.finish();
+            leaver.finish();
             networks.leave();
-            enrolment.forget();
+            enrolment.deleteIdentity();
             cluster.update(_ -> ClusterRecord.NONE);
             log.info("This node left the swarm");
         }
     }
 
     /** Acts on the node's desired credentials and on a request to leave the cluster. */
-    private static void follow(NodeStanding standing, CredentialRenewal renewal, SwarmLeaver departure) {
-        DesiredCredentialsCall.parse(standing).ifPresent(renewal::want);
+    private static void onNodeStanding(NodeStanding standing, CredentialRenewal renewal, SwarmLeaver leaver) {
+        DesiredCredentialsCall.parse(standing).ifPresent(renewal::setDesired);
         if (standing.getLeaving()) {
-            departure.begin();
+            leaver.startLeaving();
         }
     }
 
@@ -253,22 +253,22 @@ final class Agent {
      * The join addresses are stored as the manager list until a session provides the real one, because the agent may
      * exit before that and be restarted without any.
      */
-    private void remember(JoinResult joined) throws WrongClusterException, IOException {
-        String clusterId = joined.credentials().identity().clusterId();
-        ClusterRecord known = cluster.record();
-        if (!known.clusterId().isEmpty() && !known.clusterId().equals(clusterId)) {
+    private void recordJoin(JoinResult joinResult) throws WrongClusterException, IOException {
+        String clusterId = joinResult.credentials().identity().clusterId();
+        ClusterRecord stored = cluster.record();
+        if (!stored.clusterId().isEmpty() && !stored.clusterId().equals(clusterId)) {
             throw new WrongClusterException("the certificate in " + enrolment.directory().path() + " is of cluster "
-                    + clusterId + ", the containers of this node belong to cluster " + known.clusterId());
+                    + clusterId + ", the containers of this node belong to cluster " + stored.clusterId());
         }
-        if (known.clusterId().isEmpty()) {
-            cluster.update(record -> record.joined(clusterId).withManagers(join).served(joined.clusterEpoch(),
-                    joined.index()));
+        if (stored.clusterId().isEmpty()) {
+            cluster.update(record -> record.withClusterId(clusterId).withManagers(joinAddresses).withAppliedIndex(joinResult.clusterEpoch(),
+                    joinResult.index()));
             cluster.flush();
             log.info("Joined cluster {}", clusterId);
         }
     }
 
-    private static void renewAsLongAsItRuns(CredentialRenewal renewal) {
+    private static void runRenewalLoop(CredentialRenewal renewal) {
         try {
             renewal.run();
         } catch (InterruptedException e) {
@@ -277,80 +277,80 @@ final class Agent {
     }
 
     /** An RPC to a manager. */
-    private interface Call<R> {
-        R on(Channel channel) throws IOException;
+    private interface ManagerCall<R> {
+        R invoke(Channel channel) throws IOException;
     }
 
-    private <R> R byAnyManager(SslContext secured, Call<R> call) throws IOException {
+    private <R> R callAnyManager(SslContext sslContext, ManagerCall<R> call) throws IOException {
         List<String> managers = managers();
-        ManagedChannel channel = dial(secured, managers.get(random.nextInt(managers.size())));
+        ManagedChannel channel = dial(sslContext, managers.get(random.nextInt(managers.size())));
         try {
-            return call.on(channel);
+            return call.invoke(channel);
         } finally {
             channel.shutdownNow();
         }
     }
 
-    private LeaveClusterResponse leave(SslContext secured, boolean ended) throws IOException {
+    private LeaveClusterResponse leave(SslContext sslContext, boolean stopped) throws IOException {
         List<String> managers = managers();
         Collections.shuffle(managers, random);
-        String why = "none is known";
+        String lastError = "none is known";
         for (String manager : managers) {
             try {
-                return LeaveCall.on(secured, manager, ended);
+                return LeaveCall.send(sslContext, manager, stopped);
             } catch (IOException e) {
-                why = manager + " answers " + e.getMessage();
+                lastError = manager + " answers " + e.getMessage();
             }
         }
-        throw new IOException(why);
+        throw new IOException(lastError);
     }
 
     private List<String> managers() {
         Set<String> managers = new LinkedHashSet<>(cluster.record().managers());
-        managers.addAll(join);
+        managers.addAll(joinAddresses);
         return new ArrayList<>(managers);
     }
 
     /** Returns the part of the node description that is constant while the agent runs. */
-    private NodeDescription machine() {
+    private NodeDescription describeHost() {
         return NodeDescription.newBuilder()
-                .setHostname(HostName.ofThisMachine())
+                .setHostname(HostName.local())
                 .setOs(Platform.os())
                 .setArchitecture(Platform.architecture())
-                .setNanoCpus(MachineResources.nanoCpus())
-                .setMemoryBytes(MachineResources.memoryBytes())
+                .setNanoCpus(HostResources.nanoCpus())
+                .setMemoryBytes(HostResources.memoryBytes())
                 .addAllGenericResources(resources)
-                .setMureVersion(MureVersion.OWN)
-                .setFeatureLevel(FeatureLevel.OWN)
+                .setMureVersion(MureVersion.CURRENT)
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .setProcess(RandomId.next(random))
                 .build();
     }
 
-    private NodeDescription description(NodeDescription machine, Optional<RuntimeDescription> engine,
-            IngressProxy traffic, TaskNetworking networks) {
-        NodeDescription.Builder description = machine.toBuilder()
-                .setTrafficAddress(traffic.address())
-                .addAllClosedPorts(traffic.closedPorts())
-                .addAllMissingPortAddresses(traffic.missingPortAddresses())
+    private NodeDescription describeNode(NodeDescription hostDescription, Optional<RuntimeDescription> engine,
+            IngressProxy ingress, TaskNetworking networks) {
+        NodeDescription.Builder description = hostDescription.toBuilder()
+                .setTrafficAddress(ingress.tunnelAddress())
+                .addAllClosedPorts(ingress.closedPorts())
+                .addAllMissingPortAddresses(ingress.missingPortAddresses())
                 .setNetworks(networks.membership());
-        if (!traffic.canBorrowAddresses() || networks.lacksAnswers()) {
+        if (!ingress.supportsTransparentProxy() || networks.isReturnPathUnavailable()) {
             description.addIgnored("endpoint.ports.client_address_kept");
         }
-        engine.ifPresent(found -> description
-                .setRuntime(found.runtime())
-                .setEngineVersion(found.version())
-                .addAllUnsupported(found.support().unsupported())
-                .addAllIgnored(found.support().ignored())
-                .setSwarmNodeId(found.swarmNodeId())
-                .addAllEngineLabels(found.labels())
-                .setPortsAtStart(found.portsAtStart())
-                .addAllEmulatedArchitectures(Emulators.OF_KERNEL.architectures())
-                .addAllGenericResources(found.resources())
-                .setImageCleanupPercent(found.data().isEmpty() ? 0 : imageLimit));
+        engine.ifPresent(runtimeInfo -> description
+                .setRuntime(runtimeInfo.runtime())
+                .setEngineVersion(runtimeInfo.version())
+                .addAllUnsupported(runtimeInfo.support().unsupported())
+                .addAllIgnored(runtimeInfo.support().ignored())
+                .setSwarmNodeId(runtimeInfo.swarmNodeId())
+                .addAllEngineLabels(runtimeInfo.labels())
+                .setPortsAtStart(runtimeInfo.portsAtStart())
+                .addAllEmulatedArchitectures(Emulators.SYSTEM.architectures())
+                .addAllGenericResources(runtimeInfo.resources())
+                .setImageCleanupPercent(runtimeInfo.dataDirectories().isEmpty() ? 0 : imageCleanupPercent));
         return description.build();
     }
 
-    private static ManagedChannel dial(SslContext secured, String address) {
-        return ManagerConnection.to(address, secured).build();
+    private static ManagedChannel dial(SslContext sslContext, String address) {
+        return ManagerConnection.channelBuilder(address, sslContext).build();
     }
 }

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class AgentAdminServer implements AutoCloseable {
 
     /** Makes the agent leave the swarm. */
-    interface Leaving {
+    interface LeaveHandler {
 
         /**
          * Returns when the agent has left or is about to.
@@ -52,13 +52,13 @@ final class AgentAdminServer implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(AgentAdminServer.class);
 
-    private static final String SOCKET = "agent.sock";
-    private static final String LEAVE = "/mure.v1.Control/LeaveSwarm";
+    private static final String SOCKET_NAME = "agent.sock";
+    private static final String LEAVE_PATH = "/mure.v1.Control/LeaveSwarm";
     private static final int MAX_REQUEST_BYTES = 4 << 10;
     private static final int PLATFORM_THREADS = 8;
-    private static final Duration IDLE = Duration.ofSeconds(60);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
     /** Time at shutdown in which the response to the leave request can still be sent. */
-    private static final Duration LAST_ANSWER = Duration.ofSeconds(1);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
     /**
      * Disables Jetty's short idle timeout during shutdown, which would also apply to clients that are waiting for a
      * response.
@@ -66,7 +66,7 @@ final class AgentAdminServer implements AutoCloseable {
     private static final int KEEP_IDLE_TIMEOUTS = -1;
     /** The kernel's limit, without the terminating zero. */
     private static final int MAX_SOCKET_PATH = 107;
-    private static final String NO_MANAGER =
+    private static final String NOT_A_MANAGER =
             "This node is not a swarm manager. Worker nodes can't be used to view or modify"
                     + " cluster state: run this command on a manager node, or promote this node to a manager.";
 
@@ -74,8 +74,8 @@ final class AgentAdminServer implements AutoCloseable {
     private final Server server;
 
     /** Creates the server without starting it. */
-    AgentAdminServer(DataDirectory directory, Leaving leaving) {
-        socket = directory.resolve(SOCKET);
+    AgentAdminServer(DataDirectory directory, LeaveHandler leaveHandler) {
+        socket = directory.resolve(SOCKET_NAME);
         QueuedThreadPool threads = new QueuedThreadPool(PLATFORM_THREADS, 1);
         threads.setName("agent-door");
         threads.setDaemon(true);
@@ -83,14 +83,14 @@ final class AgentAdminServer implements AutoCloseable {
                 Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("agent-door-", 0).factory()));
         server = new Server(threads);
         UnixDomainServerConnector connector = new UnixDomainServerConnector(server, 1, 1);
-        connector.setIdleTimeout(IDLE.toMillis());
+        connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
         connector.setShutdownIdleTimeout(KEEP_IDLE_TIMEOUTS);
         connector.setUnixDomainPath(socket);
         server.addConnector(connector);
-        SizeLimitHandler limited = new SizeLimitHandler(MAX_REQUEST_BYTES, -1);
-        limited.setHandler(new Answers(directory.path(), leaving));
-        server.setHandler(limited);
-        server.setStopTimeout(LAST_ANSWER.toMillis());
+        SizeLimitHandler sizeLimit = new SizeLimitHandler(MAX_REQUEST_BYTES, -1);
+        sizeLimit.setHandler(new RequestHandler(directory.path(), leaveHandler));
+        server.setHandler(sizeLimit);
+        server.setStopTimeout(STOP_TIMEOUT.toMillis());
     }
 
     /**
@@ -113,10 +113,10 @@ final class AgentAdminServer implements AutoCloseable {
 
     @Override
     public void close() {
-        boolean open = server.isStarted();
+        boolean wasStarted = server.isStarted();
         try {
             stop();
-            if (open) {
+            if (wasStarted) {
                 Files.deleteIfExists(socket);
             }
         } catch (Exception e) {
@@ -132,37 +132,37 @@ final class AgentAdminServer implements AutoCloseable {
         }
     }
 
-    private static final class Answers extends Handler.Abstract {
+    private static final class RequestHandler extends Handler.Abstract {
 
         private final Path directory;
-        private final Leaving leaving;
+        private final LeaveHandler leaveHandler;
 
-        Answers(Path directory, Leaving leaving) {
+        RequestHandler(Path directory, LeaveHandler leaveHandler) {
             this.directory = directory;
-            this.leaving = leaving;
+            this.leaveHandler = leaveHandler;
         }
 
         @Override
         public boolean handle(Request request, Response response, Callback callback) throws Exception {
-            if (!Request.getPathInContext(request).equals(LEAVE)) {
-                Optional<String> silent = UnresponsiveManager.HERE.of(directory);
-                if (silent.isPresent()) {
+            if (!Request.getPathInContext(request).equals(LEAVE_PATH)) {
+                Optional<String> unresponsiveReason = UnresponsiveManager.LOCAL.diagnose(directory);
+                if (unresponsiveReason.isPresent()) {
                     send(response, callback, 503, "application/json",
-                            absent("This node is a swarm manager, and " + silent.get()));
+                            unavailableError("This node is a swarm manager, and " + unresponsiveReason.get()));
                 } else {
-                    error(response, callback, 400, "failed_precondition", NO_MANAGER);
+                    sendError(response, callback, 400, "failed_precondition", NOT_A_MANAGER);
                 }
                 return true;
             }
             try {
                 boolean force = LeaveSwarmRequest.parseFrom(Content.Source.asByteBuffer(request)).getForce();
-                leaving.leave(force);
+                leaveHandler.leave(force);
                 send(response, callback, 200, "application/proto",
                         LeaveSwarmResponse.getDefaultInstance().toByteArray());
             } catch (InvalidProtocolBufferException e) {
-                error(response, callback, 400, "invalid_argument", "the request can't be read");
+                sendError(response, callback, 400, "invalid_argument", "the request can't be read");
             } catch (IOException e) {
-                error(response, callback, 400, "failed_precondition",
+                sendError(response, callback, 400, "failed_precondition",
                         Objects.requireNonNullElseGet(e.getMessage(), e::toString));
             }
             return true;
@@ -172,7 +172,7 @@ final class AgentAdminServer implements AutoCloseable {
          * Builds the error for an unresponsive manager. The {@code QuorumLost} detail signals to the client that a
          * quick retry is pointless.
          */
-        private static byte[] absent(String message) {
+        private static byte[] unavailableError(String message) {
             JsonObject detail = new JsonObject();
             detail.addProperty("type", QuorumLost.getDescriptor().getFullName());
             detail.addProperty("value", "");
@@ -185,16 +185,16 @@ final class AgentAdminServer implements AutoCloseable {
             return error.toString().getBytes(StandardCharsets.UTF_8);
         }
 
-        private static void error(Response response, Callback callback, int status, String code, String message) {
+        private static void sendError(Response response, Callback callback, int status, String code, String message) {
             JsonObject error = new JsonObject();
             error.addProperty("code", code);
             error.addProperty("message", message);
             send(response, callback, status, "application/json", error.toString().getBytes(StandardCharsets.UTF_8));
         }
 
-        private static void send(Response response, Callback callback, int status, String type, byte[] body) {
+        private static void send(Response response, Callback callback, int status, String contentType, byte[] body) {
             response.setStatus(status);
-            response.getHeaders().put(HttpHeader.CONTENT_TYPE, type);
+            response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
             response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
             response.write(true, ByteBuffer.wrap(body), callback);
         }

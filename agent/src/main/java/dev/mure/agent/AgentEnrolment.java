@@ -7,7 +7,7 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.UnknownKeyException;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.RejoinRequest;
@@ -25,59 +25,59 @@ import org.slf4j.LoggerFactory;
  * Obtains the agent's credentials. Tries, in order: the certificate in the data directory, the key of an expired
  * certificate, a join token, and a manager that is starting on the same directory.
  */
-record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> join, Optional<JoinToken> token) {
+record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> joinAddresses, Optional<JoinToken> token) {
 
     private static final Logger log = LoggerFactory.getLogger(AgentEnrolment.class);
 
     /** Effectively unlimited: an agent waits for its managers indefinitely. */
-    private static final Duration EVER = Duration.ofDays(3650);
-    private static final Duration MANAGER_STARTS = Duration.ofSeconds(10);
-    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final Duration JOIN_TIMEOUT = Duration.ofDays(3650);
+    private static final Duration LOCAL_MANAGER_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /**
      * Blocks until the node has a certificate.
      *
      * @param managers the known managers as HOST:PORT; at least one
-     * @throws EnrolmentRefusedException if the node cannot get a certificate
+     * @throws EnrolmentRejectedException if the node cannot get a certificate
      */
-    JoinResult enter(List<String> managers) throws EnrolmentRefusedException, IOException, InterruptedException {
+    JoinResult enrol(List<String> managers) throws EnrolmentRejectedException, IOException, InterruptedException {
         CredentialFile file = new CredentialFile(directory);
-        Optional<Credentials> present = file.read();
-        if (token.isPresent() && (present.isEmpty() || file.isOutdatedBy(token.get()))) {
-            return byToken(token.get());
+        Optional<Credentials> existing = file.read();
+        if (token.isPresent() && (existing.isEmpty() || file.isOutdatedBy(token.get()))) {
+            return joinWithToken(token.get());
         }
-        if (present.isEmpty()) {
-            return new JoinResult(ofManager(file), 0, 0);
+        if (existing.isEmpty()) {
+            return new JoinResult(awaitManagerCredentials(file), 0, 0);
         }
-        if (present.get().isGood(Instant.now())) {
-            return new JoinResult(present.get(), 0, 0);
+        if (existing.get().isValidAt(Instant.now())) {
+            return new JoinResult(existing.get(), 0, 0);
         }
         try {
-            return new JoinResult(new RejoinRequest(directory, managers).untilAnswered(present.get()), 0, 0);
+            return new JoinResult(new RejoinRequest(directory, managers).rejoin(existing.get()), 0, 0);
         } catch (UnknownKeyException e) {
             log.warn("The cluster does not know this node by its key: {}", e.getMessage());
-            return byToken(token.orElseThrow(() -> new EnrolmentRefusedException(
+            return joinWithToken(token.orElseThrow(() -> new EnrolmentRejectedException(
                     "the certificate of this node is not good now, and it gets no other one: " + e.getMessage())));
         }
     }
 
-    private JoinResult byToken(JoinToken shown) throws EnrolmentRefusedException, IOException, InterruptedException {
-        return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), shown, join).join(EVER);
+    private JoinResult joinWithToken(JoinToken joinToken) throws EnrolmentRejectedException, IOException, InterruptedException {
+        return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), joinToken, joinAddresses).join(JOIN_TIMEOUT);
     }
 
     /** Waits for the credentials written by a manager that is starting on the same directory. */
-    private Credentials ofManager(CredentialFile file)
-            throws EnrolmentRefusedException, IOException, InterruptedException {
+    private Credentials awaitManagerCredentials(CredentialFile file)
+            throws EnrolmentRejectedException, IOException, InterruptedException {
         log.info("No certificate and no token: waiting for a manager that is started on {}", directory.path());
-        Deadline deadline = Deadline.in(MANAGER_STARTS);
-        while (!deadline.isOver()) {
-            Optional<Credentials> found = file.read();
-            if (found.isPresent()) {
-                return found.get();
+        Deadline deadline = Deadline.after(LOCAL_MANAGER_TIMEOUT);
+        while (!deadline.isExpired()) {
+            Optional<Credentials> credentials = file.read();
+            if (credentials.isPresent()) {
+                return credentials.get();
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
         }
-        throw new EnrolmentRefusedException("this node has no certificate yet and there is no join token: add --token"
+        throw new EnrolmentRejectedException("this node has no certificate yet and there is no join token: add --token"
                 + " TOKEN; get it with 'mure swarm join-token worker' on a manager");
     }
 
@@ -85,20 +85,20 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
      * Deletes the node's credentials and id after it has left, so that it joins as a new node next time. First waits
      * for the node's manager, if any, to exit.
      */
-    void forget() throws IOException, InterruptedException {
-        Deadline deadline = Deadline.in(MANAGER_STARTS);
-        Optional<FileLock> alone = directory.lock("manager");
-        while (alone.isEmpty() && !deadline.isOver()) {
-            Thread.sleep(LOOK);
-            alone = directory.lock("manager");
+    void deleteIdentity() throws IOException, InterruptedException {
+        Deadline deadline = Deadline.after(LOCAL_MANAGER_TIMEOUT);
+        Optional<FileLock> managerLock = directory.lock("manager");
+        while (managerLock.isEmpty() && !deadline.isExpired()) {
+            Thread.sleep(POLL_INTERVAL);
+            managerLock = directory.lock("manager");
         }
-        if (alone.isEmpty()) {
+        if (managerLock.isEmpty()) {
             log.warn("A manager still runs on {}: empty it before the node joins again", directory.path());
             return;
         }
-        try (Channel _ = alone.get().acquiredBy()) {
+        try (Channel _ = managerLock.get().acquiredBy()) {
             new CredentialFile(directory).delete();
-            directory.forgetNodeId();
+            directory.deleteNodeId();
         }
     }
 }

@@ -8,7 +8,7 @@ import dev.mure.features.MureVersion;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.FatalErrors;
 import dev.mure.node.NativeLibraryDirectory;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -25,30 +25,30 @@ import picocli.CommandLine;
 /** Entry point of {@code mure agent}. Containers keep running no matter how the agent exits. */
 public final class AgentMain {
 
-    static final int FAILED = 1;
-    static final int WRONG_USAGE = 125;
+    static final int EXIT_FAILURE = 1;
+    static final int EXIT_USAGE = 125;
 
     private AgentMain() {}
 
     public static void main(String[] args) {
-        FatalErrors.endTheProcess();
-        logOneWay();
+        FatalErrors.install();
+        bridgeJdkLogging();
         // The JDK has an optimized implementation of this curve, and the signatures use it too.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
-        int code = FAILED;
+        int exitCode = EXIT_FAILURE;
         try {
-            code = run(args, System.getenv(), System.out, System.err);
+            exitCode = run(args, System.getenv(), System.out, System.err);
         } catch (RuntimeException | Error e) {
             System.err.println("mure agent: ended by a bug");
             e.printStackTrace();
         } finally {
             // Not exit(): after a signal, the shutdown hook may be waiting for this thread.
-            Runtime.getRuntime().halt(code);
+            Runtime.getRuntime().halt(exitCode);
         }
     }
 
     /** Redirects {@code java.util.logging}, which some libraries use, to SLF4J. */
-    private static void logOneWay() {
+    private static void bridgeJdkLogging() {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
     }
@@ -62,7 +62,7 @@ public final class AgentMain {
     static int run(String[] args, Map<String, String> environment, PrintStream out, PrintStream err) {
         AgentOptions options = new AgentOptions(environment);
         CommandLine parser = new CommandLine(options);
-        parser.getCommandSpec().version("Mure " + MureVersion.OWN);
+        parser.getCommandSpec().version("Mure " + MureVersion.CURRENT);
         try {
             parser.parseArgs(args);
             if (parser.isUsageHelpRequested()) {
@@ -76,12 +76,12 @@ public final class AgentMain {
             options.validate();
         } catch (CommandLine.ParameterException e) {
             err.println("mure agent: " + e.getMessage() + "; see 'mure agent --help'");
-            return WRONG_USAGE;
+            return EXIT_USAGE;
         }
-        return supervise(options, err);
+        return runAgent(options, err);
     }
 
-    private static int supervise(AgentOptions options, PrintStream err) {
+    private static int runAgent(AgentOptions options, PrintStream err) {
         // Must be set before the first logger is created, because the log pattern contains it.
         System.setProperty("mure.node", options.name());
         Path dataDir = options.dataDir();
@@ -92,32 +92,32 @@ public final class AgentMain {
             if (lock.isEmpty()) {
                 err.println(
                         "mure agent: another agent uses " + dataDir + "; end it, or give this one its own --data-dir");
-                return FAILED;
+                return EXIT_FAILURE;
             }
-            Path state = StateDirectory.open(dataDir, options.stateDir());
-            NativeLibraryDirectory.choose(state);
+            Path stateDir = StateDirectory.open(dataDir, options.stateDir());
+            NativeLibraryDirectory.configure(stateDir);
             AgentEnrolment enrolment =
                     new AgentEnrolment(directory, nodeId, options.name(), options.join(), options.token());
-            Optional<DockerSocket> socket = openSocket(directory, options);
-            ClusterFile cluster = ClusterFile.open(state);
+            Optional<DockerSocket> socket = openDockerSocket(directory, options);
+            ClusterFile cluster = ClusterFile.open(stateDir);
             Optional<DockerSocketProxy> proxy =
-                    socket.map(own -> new DockerSocketProxy(own, options.engineSocket(), dataDir));
-            Agent agent = new Agent(enrolment, options.openRuntime(state, nodeId, socket), options.openNetworks(),
-                    cluster, state.resolve("mesh-key"), options.imageCleanup(),
-                    options.genericResources(), options.door(), proxy);
+                    socket.map(dockerSocket -> new DockerSocketProxy(dockerSocket, options.engineSocket(), dataDir));
+            Agent agent = new Agent(enrolment, options.openRuntime(stateDir, nodeId, socket), options.openEngineNetworks(),
+                    cluster, stateDir.resolve("mesh-key"), options.imageCleanup(),
+                    options.genericResources(), options.tunnelOptions(), proxy);
             return run(new AgentProcess(directory, agent, options.keepConnections()), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "
                     + Optional.ofNullable(e.getReason()).orElse(e.getClass().getSimpleName()));
-            return FAILED;
+            return EXIT_FAILURE;
         } catch (IOException | UncheckedIOException e) {
             err.println("mure agent: " + dataDir + ": " + e.getMessage());
-            return FAILED;
+            return EXIT_FAILURE;
         }
     }
 
     /** Opens the node's Docker socket. Best effort: an agent without the socket still runs its tasks. */
-    private static Optional<DockerSocket> openSocket(DataDirectory directory, AgentOptions options) {
+    private static Optional<DockerSocket> openDockerSocket(DataDirectory directory, AgentOptions options) {
         if (options.engineSocket().isEmpty() && !DockerSocket.isFromSystemd(System.getenv())) {
             return Optional.empty();
         }
@@ -134,11 +134,11 @@ public final class AgentMain {
         try {
             process.run(lock);
             return 0;
-        } catch (EnrolmentRefusedException e) {
+        } catch (EnrolmentRejectedException e) {
             err.println("mure agent: " + e.getMessage());
         } catch (WrongClusterException e) {
             err.println("mure agent: " + e.getMessage() + "; join the right one, or give the node another --data-dir");
         }
-        return FAILED;
+        return EXIT_FAILURE;
     }
 }

@@ -41,9 +41,9 @@ import picocli.CommandLine.Spec;
 @Command(name = "mure agent", mixinStandardHelpOptions = true, sortOptions = false,
         usageHelpAutoWidth = true, description = "Runs the containers of this node for the cluster that it joins.",
         exitCodeListHeading = "%nExit codes:%n", exitCodeList = {
-            "0:It was stopped, or has left the swarm.", AgentMain.FAILED + ":It can't run. Its last line says why.",
+            "0:It was stopped, or has left the swarm.", AgentMain.EXIT_FAILURE + ":It can't run. Its last line says why.",
             "70:A part of it failed by itself. Starting it again may help.",
-            AgentMain.WRONG_USAGE + ":The command line is wrong."},
+            AgentMain.EXIT_USAGE + ":The command line is wrong."},
         footer = {
             "",
             "A node that joins needs a token: get one on a manager with 'mure swarm join-token worker'. An agent on a manager's"
@@ -54,12 +54,12 @@ final class AgentOptions {
         docker, process
     }
 
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,254}");
-    private static final Pattern PERCENT = Pattern.compile("[1-9][0-9]?");
-    private static final Set<String> EVERYWHERE = Set.of("0.0.0.0", "::");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,254}");
+    private static final Pattern PERCENT_PATTERN = Pattern.compile("[1-9][0-9]?");
+    private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::");
     private static final String OFF = "off";
-    private static final String KEEP_CONNECTIONS = "MURE_KEEP_CONNECTIONS";
-    private static final String TCP = "tcp://";
+    private static final String KEEP_CONNECTIONS_VARIABLE = "MURE_KEEP_CONNECTIONS";
+    private static final String TCP_SCHEME = "tcp://";
 
     @Option(names = "--data-dir", paramLabel = "DIR",
             description = "Where the node keeps what it knows. A manager and an agent with the same directory are one node."
@@ -145,25 +145,25 @@ final class AgentOptions {
     void validate() {
         for (String address : join) {
             if (NodeAddress.parse(address).isEmpty()) {
-                throw wrong("Invalid value for option '--join': '" + address + "' (expected: HOST:PORT)");
+                throw usageError("Invalid value for option '--join': '" + address + "' (expected: HOST:PORT)");
             }
         }
-        if (advertise != null && NodeAddress.parse(advertise).isEmpty() && NodeAddress.host(advertise).isEmpty()) {
-            throw wrong("Invalid value for option '--advertise': '" + advertise + "' (expected: HOST or HOST:PORT)");
+        if (advertise != null && NodeAddress.parse(advertise).isEmpty() && NodeAddress.parseHost(advertise).isEmpty()) {
+            throw usageError("Invalid value for option '--advertise': '" + advertise + "' (expected: HOST or HOST:PORT)");
         }
-        if (door().advertisedHost().filter(EVERYWHERE::contains).isPresent()) {
-            throw wrong(
+        if (tunnelOptions().advertisedHost().filter(WILDCARD_ADDRESSES::contains).isPresent()) {
+            throw usageError(
                     "--advertise " + advertise + " stands for all addresses: name the one at which the other machines"
                             + " reach this one");
         }
         if (listen != null && NodeAddress.parse(listen).isEmpty()) {
-            throw wrong("Invalid value for option '--listen': '" + listen + "' (expected: HOST:PORT)");
+            throw usageError("Invalid value for option '--listen': '" + listen + "' (expected: HOST:PORT)");
         }
-        if (name != null && !NAME.matcher(name).matches()) {
-            throw wrong("Invalid value for option '--name': '" + name + "' (expected: letters, digits and -_.)");
+        if (name != null && !NAME_PATTERN.matcher(name).matches()) {
+            throw usageError("Invalid value for option '--name': '" + name + "' (expected: letters, digits and -_.)");
         }
-        if (!imageCleanup.equals(OFF) && !PERCENT.matcher(imageCleanup).matches()) {
-            throw wrong("Invalid value for option '--image-cleanup': '" + imageCleanup
+        if (!imageCleanup.equals(OFF) && !PERCENT_PATTERN.matcher(imageCleanup).matches()) {
+            throw usageError("Invalid value for option '--image-cleanup': '" + imageCleanup
                     + "' (expected: a whole number from 1 to 99, or off)");
         }
         Duration _ = keepConnections();
@@ -171,16 +171,16 @@ final class AgentOptions {
         try {
             Optional<JoinToken> _ = token();
         } catch (IllegalArgumentException e) {
-            throw wrong(String.valueOf(e.getMessage()));
+            throw usageError(String.valueOf(e.getMessage()));
         }
         if (runtime == RuntimeName.docker && images != null) {
-            throw wrong("Option '--images' is for --runtime process");
+            throw usageError("Option '--images' is for --runtime process");
         }
         if (runtime == RuntimeName.process && dockerHost != null) {
-            throw wrong("Option '--docker-host' is for --runtime docker");
+            throw usageError("Option '--docker-host' is for --runtime docker");
         }
-        if (runtime == RuntimeName.docker && !isEngine(dockerHost())) {
-            throw wrong("Invalid address of the container engine: '" + dockerHost()
+        if (runtime == RuntimeName.docker && !isEngineAddress(dockerHost())) {
+            throw usageError("Invalid address of the container engine: '" + dockerHost()
                     + "' (expected: unix:///PATH or tcp://HOST:PORT)");
         }
     }
@@ -190,22 +190,22 @@ final class AgentOptions {
         try {
             return DeclaredResources.parse(genericResources);
         } catch (IllegalArgumentException e) {
-            throw wrong("Invalid value for option '--generic-resource': '" + e.getMessage() + "' (expected: "
+            throw usageError("Invalid value for option '--generic-resource': '" + e.getMessage() + "' (expected: "
                     + DeclaredResources.EXPECTED + ")");
         }
     }
 
     /** Returns how long connections that are open when the agent stops may continue. */
     Duration keepConnections() {
-        String said = keepConnections != null
+        String value = keepConnections != null
                 ? keepConnections
-                : environment.getOrDefault(KEEP_CONNECTIONS, "3s");
+                : environment.getOrDefault(KEEP_CONNECTIONS_VARIABLE, "3s");
         try {
-            return GoDuration.parse(said);
+            return GoDuration.parse(value);
         } catch (IllegalArgumentException e) {
-            throw wrong("Invalid value for "
-                    + (keepConnections != null ? "option '--keep-connections'" : "$" + KEEP_CONNECTIONS)
-                    + ": '" + said + "' (expected: " + GoDuration.EXPECTED + ")");
+            throw usageError("Invalid value for "
+                    + (keepConnections != null ? "option '--keep-connections'" : "$" + KEEP_CONNECTIONS_VARIABLE)
+                    + ": '" + value + "' (expected: " + GoDuration.EXPECTED + ")");
         }
     }
 
@@ -218,11 +218,11 @@ final class AgentOptions {
 
     /** Returns the directory for state that the agent does not share with a manager. */
     Path stateDir() {
-        return stateDir != null ? stateDir : dataDir().resolve(StateDirectory.USUAL);
+        return stateDir != null ? stateDir : dataDir().resolve(StateDirectory.DEFAULT_NAME);
     }
 
     String name() {
-        return name == null ? HostName.ofThisMachine() : name;
+        return name == null ? HostName.local() : name;
     }
 
     List<String> join() {
@@ -230,11 +230,11 @@ final class AgentOptions {
     }
 
     /** Returns the addresses at which other agents reach this agent. */
-    TunnelOptions door() {
-        Optional<String> said = Optional.ofNullable(advertise);
-        Optional<NodeAddress> whole = said.flatMap(NodeAddress::parse);
-        return new TunnelOptions(whole.map(NodeAddress::host).or(() -> said.flatMap(NodeAddress::host)),
-                whole.map(NodeAddress::port), Optional.ofNullable(listen).flatMap(NodeAddress::parse));
+    TunnelOptions tunnelOptions() {
+        Optional<String> value = Optional.ofNullable(advertise);
+        Optional<NodeAddress> hostAndPort = value.flatMap(NodeAddress::parse);
+        return new TunnelOptions(hostAndPort.map(NodeAddress::host).or(() -> value.flatMap(NodeAddress::parseHost)),
+                hostAndPort.map(NodeAddress::port), Optional.ofNullable(listen).flatMap(NodeAddress::parse));
     }
 
     /** Returns the join token, if one was given. */
@@ -257,28 +257,28 @@ final class AgentOptions {
      */
     ContainerRuntime openRuntime(Path state, String nodeId, Optional<DockerSocket> socket) throws IOException {
         return switch (runtime) {
-            case docker -> new DockerRuntime(findable(dockerHost()), DockerLogins.of(environment),
-                    dockerHost().startsWith(TCP)
+            case docker -> new DockerRuntime(resolveUnderscoredHost(dockerHost()), DockerLogins.of(environment),
+                    dockerHost().startsWith(TCP_SCHEME)
                             ? DockerFiles.NONE
                             : DockerFiles.in(Path.of("/run/mure-files", nodeId), state.resolve("docker")),
                     Files.createDirectories(state).resolve("pulled-images"),
-                    socket.filter(_ -> !bareEngine && engineSocket().isPresent()).map(own -> own::forContainer));
+                    socket.filter(_ -> !bareEngine && engineSocket().isPresent()).map(dockerSocket -> dockerSocket::pathForContainer));
             case process -> new ProcessRuntime(images(),
-                    state.resolve("process"), MureVersion.OWN, SharedMemoryDirectory.directory(nodeId).map(TaskFileMounts::in));
+                    state.resolve("process"), MureVersion.CURRENT, SharedMemoryDirectory.directory(nodeId).map(TaskFileMounts::in));
         };
     }
 
     /** Returns the engine's Unix socket; empty if there is none on this host. */
     Optional<Path> engineSocket() {
-        return runtime == RuntimeName.docker && !dockerHost().startsWith(TCP)
+        return runtime == RuntimeName.docker && !dockerHost().startsWith(TCP_SCHEME)
                 ? Optional.of(Path.of(URI.create(dockerHost()).getPath()))
                 : Optional.empty();
     }
 
     /** Opens the container engine's networks; empty if tasks are not containers. */
-    Optional<DockerNetworks> openNetworks() throws IOException {
+    Optional<DockerNetworks> openEngineNetworks() throws IOException {
         return runtime == RuntimeName.docker
-                ? Optional.of(new DockerNetworks(findable(dockerHost())))
+                ? Optional.of(new DockerNetworks(resolveUnderscoredHost(dockerHost())))
                 : Optional.empty();
     }
 
@@ -299,9 +299,9 @@ final class AgentOptions {
                 : environment.getOrDefault("DOCKER_HOST", "unix:///var/run/docker.sock");
     }
 
-    private static boolean isEngine(String address) {
-        if (address.startsWith(TCP)) {
-            return tcp(address).isPresent();
+    private static boolean isEngineAddress(String address) {
+        if (address.startsWith(TCP_SCHEME)) {
+            return parseTcpAddress(address).isPresent();
         }
         try {
             return address.startsWith("unix:/") && URI.create(address).getPath().length() > 1;
@@ -310,28 +310,28 @@ final class AgentOptions {
         }
     }
 
-    private static Optional<NodeAddress> tcp(String engine) {
-        return NodeAddress.parse(engine.substring(TCP.length()).replaceFirst("/.*", ""));
+    private static Optional<NodeAddress> parseTcpAddress(String engine) {
+        return NodeAddress.parse(engine.substring(TCP_SCHEME.length()).replaceFirst("/.*", ""));
     }
 
     /**
      * Resolves a host name that contains an underscore, as container names may, because the Docker library rejects such
      * names.
      */
-    private static String findable(String engine) throws IOException {
-        if (!engine.startsWith(TCP) || engine.indexOf('_') < 0) {
+    private static String resolveUnderscoredHost(String engine) throws IOException {
+        if (!engine.startsWith(TCP_SCHEME) || engine.indexOf('_') < 0) {
             return engine;
         }
-        NodeAddress address = tcp(engine).orElseThrow();
+        NodeAddress address = parseTcpAddress(engine).orElseThrow();
         try {
-            String found = address.lookUp().getFirst().getAddress().getHostAddress();
-            return engine.replace(address.toString(), new NodeAddress(found, address.port()).toString());
+            String ip = address.resolve().getFirst().getAddress().getHostAddress();
+            return engine.replace(address.toString(), new NodeAddress(ip, address.port()).toString());
         } catch (UnknownHostException e) {
             throw new IOException("the container engine " + engine + " is not found: its name is not known here", e);
         }
     }
 
-    private ParameterException wrong(String message) {
+    private ParameterException usageError(String message) {
         if (spec == null) {
             throw new IllegalStateException("not parsed yet");
         }

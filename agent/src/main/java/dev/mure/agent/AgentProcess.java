@@ -2,7 +2,7 @@ package dev.mure.agent;
 
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.node.DataDirectory;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import java.io.IOException;
 import java.nio.channels.FileLock;
 import java.time.Duration;
@@ -24,63 +24,63 @@ final class AgentProcess {
      * Maximum time for everything to stop except connections to published ports. Applies to those too if the node has
      * left the swarm.
      */
-    private static final Duration END = Duration.ofSeconds(5);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * Maximum number of processes that drain alongside their successors, because each holds the memory of a whole
      * agent.
      */
-    private static final int MOST_REMAINING = 4;
+    private static final int MAX_DRAINING_PROCESSES = 4;
 
     private final DataDirectory directory;
     private final Agent agent;
-    private final Duration keepConnections;
+    private final Duration drainTimeout;
     private final ServiceShell shell = new ServiceShell();
-    private final Thread main = Thread.currentThread();
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final Thread mainThread = Thread.currentThread();
+    private final CountDownLatch stopped = new CountDownLatch(1);
 
     /**
      * @param drainTimeout maximum time for which the process keeps serving open connections after a signal has stopped
      *     the agent
      */
-    AgentProcess(DataDirectory directory, Agent agent, Duration keepConnections) {
+    AgentProcess(DataDirectory directory, Agent agent, Duration drainTimeout) {
         this.directory = directory;
         this.agent = agent;
-        this.keepConnections = keepConnections;
+        this.drainTimeout = drainTimeout;
     }
 
     /**
      * @param lock the data directory's lock; released before draining, so that the next agent can start
      */
-    void run(FileLock lock) throws WrongClusterException, EnrolmentRefusedException, IOException {
-        Runtime.getRuntime().addShutdownHook(new Thread(this::endBySignal, "agent-signal"));
-        shell.follow(this::endAgent);
-        Duration rest = END;
+    void run(FileLock lock) throws WrongClusterException, EnrolmentRejectedException, IOException {
+        Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "agent-signal"));
+        shell.onStopRequested(this::stopAgent);
+        Duration timeout = STOP_TIMEOUT;
         try (lock) {
             agent.run();
         } catch (InterruptedException e) {
             log.info("Ended; containers go on");
-            rest = keepConnections;
+            timeout = drainTimeout;
         } finally {
-            ended.countDown();
+            stopped.countDown();
         }
-        shell.end();
-        Optional<FileLock> place = placeToRemain(directory);
+        shell.exit();
+        Optional<FileLock> permit = acquireDrainPermit(directory);
         try {
-            agent.keepConnections(place.isPresent() ? rest : END);
+            agent.drainConnections(permit.isPresent() ? timeout : STOP_TIMEOUT);
         } catch (InterruptedException e) {
             log.info("Ended what was still passed on");
         } finally {
-            if (place.isPresent()) {
-                place.get().close();
+            if (permit.isPresent()) {
+                permit.get().close();
             }
         }
     }
 
     /** Acquires one of the locks that limit the number of draining processes; empty if all are taken. */
-    static Optional<FileLock> placeToRemain(DataDirectory directory) throws IOException {
-        for (int place = 1; place <= MOST_REMAINING; place++) {
-            Optional<FileLock> lock = directory.lock("remaining-" + place);
+    static Optional<FileLock> acquireDrainPermit(DataDirectory directory) throws IOException {
+        for (int permit = 1; permit <= MAX_DRAINING_PROCESSES; permit++) {
+            Optional<FileLock> lock = directory.lock("remaining-" + permit);
             if (lock.isPresent()) {
                 return lock;
             }
@@ -92,20 +92,20 @@ final class AgentProcess {
      * Shutdown hook. Blocks until the process exits by itself; otherwise the exit code would be 128 + the signal
      * number.
      */
-    private void endBySignal() {
-        endAgent();
+    private void onSignal() {
+        stopAgent();
         try {
-            main.join();
+            mainThread.join();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     /** Interrupts the agent, and halts the process if the agent does not stop in time. */
-    private void endAgent() {
-        main.interrupt();
+    private void stopAgent() {
+        mainThread.interrupt();
         try {
-            if (!ended.await(END.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!stopped.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 Runtime.getRuntime().halt(0);
             }
         } catch (InterruptedException e) {

@@ -19,85 +19,85 @@ final class EngineMonitor implements AutoCloseable {
      * Most polls only ping, because Docker spawns other processes to describe itself. An engine that was unreachable is
      * described immediately.
      */
-    private static final int LOOKS_BETWEEN_DESCRIPTIONS = 15;
+    private static final int POLLS_PER_DESCRIBE = 15;
 
     private final ContainerRuntime runtime;
-    private final Duration period;
+    private final Duration pollInterval;
     private final Thread thread = Thread.ofVirtual().name("engine-watch").unstarted(this::run);
-    private final CountDownLatch firstLook = new CountDownLatch(1);
-    private volatile String trouble = "the container engine has not answered yet";
-    private volatile Optional<RuntimeDescription> engine = Optional.empty();
-    private long looks;
+    private final CountDownLatch firstPoll = new CountDownLatch(1);
+    private volatile String problem = "the container engine has not answered yet";
+    private volatile Optional<RuntimeDescription> description = Optional.empty();
+    private long pollCount;
 
-    private EngineMonitor(ContainerRuntime runtime, Duration period) {
+    private EngineMonitor(ContainerRuntime runtime, Duration pollInterval) {
         this.runtime = runtime;
-        this.period = period;
+        this.pollInterval = pollInterval;
     }
 
-    static EngineMonitor start(ContainerRuntime runtime, Duration period) {
-        EngineMonitor watch = new EngineMonitor(runtime, period);
-        watch.thread.start();
-        return watch;
+    static EngineMonitor start(ContainerRuntime runtime, Duration pollInterval) {
+        EngineMonitor monitor = new EngineMonitor(runtime, pollInterval);
+        monitor.thread.start();
+        return monitor;
     }
 
     /** Waits for the result of the first poll, but at most for the timeout, because the engine may hang. */
-    void awaitFirstLook(Duration timeout) throws InterruptedException {
-        boolean _ = firstLook.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    void awaitFirstPoll(Duration timeout) throws InterruptedException {
+        boolean _ = firstPoll.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Returns a one-line description of the engine's problem; empty if the engine responds. */
-    String trouble() {
-        return trouble;
+    String problem() {
+        return problem;
     }
 
     /** Returns the engine's most recent description, which an upgrade may change; empty before the first response. */
-    Optional<RuntimeDescription> engine() {
-        return engine;
+    Optional<RuntimeDescription> description() {
+        return description;
     }
 
     private void run() {
         try {
             while (true) {
-                look();
-                firstLook.countDown();
-                Thread.sleep(period);
+                poll();
+                firstPoll.countDown();
+                Thread.sleep(pollInterval);
             }
         } catch (InterruptedException e) {
             log.debug("Ended");
         }
     }
 
-    private void look() throws InterruptedException {
-        String found = "";
+    private void poll() throws InterruptedException {
+        String newProblem = "";
         try {
-            if (trouble.isEmpty() && ++looks % LOOKS_BETWEEN_DESCRIPTIONS != 0) {
+            if (problem.isEmpty() && ++pollCount % POLLS_PER_DESCRIBE != 0) {
                 runtime.ping();
             } else {
                 describe();
             }
         } catch (ContainerRuntimeException e) {
-            found = "the container engine is in trouble: " + e.reason();
+            newProblem = "the container engine is in trouble: " + e.reason();
         }
-        if (!found.equals(trouble)) {
-            if (!found.isEmpty()) {
-                log.warn("{}", found);
-            } else if (firstLook.getCount() == 0) {
+        if (!newProblem.equals(problem)) {
+            if (!newProblem.isEmpty()) {
+                log.warn("{}", newProblem);
+            } else if (firstPoll.getCount() == 0) {
                 log.warn("The container engine answers again");
             }
-            trouble = found;
+            problem = newProblem;
         }
     }
 
     private void describe() throws ContainerRuntimeException, InterruptedException {
-        RuntimeDescription now = runtime.describe();
-        if (!now.support().ignored().isEmpty() && !engine.equals(Optional.of(now))) {
+        RuntimeDescription latest = runtime.describe();
+        if (!latest.support().ignored().isEmpty() && !description.equals(Optional.of(latest))) {
             log.info("Passed over on this node, whatever services ask for: {}",
-                    String.join(", ", now.support().ignored()));
+                    String.join(", ", latest.support().ignored()));
         }
-        if (engine.isEmpty()) {
-            log.info("Runs containers with {} {}", now.runtime(), now.version());
+        if (description.isEmpty()) {
+            log.info("Runs containers with {} {}", latest.runtime(), latest.version());
         }
-        engine = Optional.of(now);
+        description = Optional.of(latest);
     }
 
     @Override

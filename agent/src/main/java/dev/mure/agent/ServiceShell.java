@@ -14,17 +14,17 @@ final class ServiceShell {
 
     private static final Logger log = LoggerFactory.getLogger(ServiceShell.class);
 
-    private final Optional<String> process = Optional.ofNullable(System.getProperty("mure.shell"));
+    private final Optional<String> pid = Optional.ofNullable(System.getProperty("mure.shell"));
 
     /**
      * @param callback called when the service is asked to stop or the shell is killed; both close this process's
      *     standard input
      */
-    void follow(Runnable end) {
-        if (process.isPresent()) {
+    void onStopRequested(Runnable callback) {
+        if (pid.isPresent()) {
             Thread.ofPlatform().name("service-shell").daemon().start(() -> {
                 awaitEndOfInput();
-                end.run();
+                callback.run();
             });
         }
     }
@@ -41,18 +41,18 @@ final class ServiceShell {
      * Makes the shell exit, which stops the service while this process continues. Only signals the parent process,
      * because the PID of a killed shell may have been reused.
      */
-    void end() {
-        process.filter(ServiceShell::isParent).ifPresent(shell -> {
+    void exit() {
+        pid.filter(ServiceShell::isParent).ifPresent(shellPid -> {
             try {
-                var _ = new ProcessBuilder("sh", "-c", "kill -USR1 " + shell).start();
+                var _ = new ProcessBuilder("sh", "-c", "kill -USR1 " + shellPid).start();
             } catch (IOException e) {
                 log.warn("The service can't end before its connections have", e);
             }
         });
     }
 
-    private static boolean isParent(String process) {
-        return ProcessHandle.current().parent().map(ProcessHandle::pid).map(String::valueOf).filter(process::equals)
+    private static boolean isParent(String pid) {
+        return ProcessHandle.current().parent().map(ProcessHandle::pid).map(String::valueOf).filter(pid::equals)
                 .isPresent();
     }
 }

@@ -13,7 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 final class StateDirectory {
 
     /** Name of the default state directory within the data directory. */
-    static final String USUAL = "agent";
+    static final String DEFAULT_NAME = "agent";
 
     private StateDirectory() {}
 
@@ -21,19 +21,19 @@ final class StateDirectory {
      * Creates the state directory if it is missing, by moving the default one out of the data directory if that exists.
      */
     static Path open(Path dataDir, Path state) throws IOException {
-        Path before = dataDir.resolve(USUAL).toAbsolutePath().normalize();
-        Path wanted = state.toAbsolutePath().normalize();
-        if (wanted.equals(before)) {
-            return wanted;
+        Path defaultDir = dataDir.resolve(DEFAULT_NAME).toAbsolutePath().normalize();
+        Path target = state.toAbsolutePath().normalize();
+        if (target.equals(defaultDir)) {
+            return target;
         }
-        if (!Files.exists(wanted) && Files.isDirectory(before, LinkOption.NOFOLLOW_LINKS)) {
-            Files.move(before, wanted);
+        if (!Files.exists(target) && Files.isDirectory(defaultDir, LinkOption.NOFOLLOW_LINKS)) {
+            Files.move(defaultDir, target);
             // Tasks that are already running record their exit under the path that they were started with.
-            Files.createSymbolicLink(before, wanted);
+            Files.createSymbolicLink(defaultDir, target);
         }
-        Files.createDirectories(wanted,
+        Files.createDirectories(target,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-        Files.setPosixFilePermissions(wanted, PosixFilePermissions.fromString("rwx------"));
-        return wanted;
+        Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwx------"));
+        return target;
     }
 }

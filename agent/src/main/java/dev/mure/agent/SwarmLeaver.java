@@ -1,6 +1,6 @@
 package dev.mure.agent;
 
-import dev.mure.agent.AgentAdminServer.Leaving;
+import dev.mure.agent.AgentAdminServer.LeaveHandler;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.node.Deadline;
 import dev.mure.v1.LeaveClusterResponse;
@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  * SHUTDOWN; the agent works as usual until no task is left, and only then exits. If no manager is reachable, the agent
  * stays unless forced, in which case it stops its tasks itself.
  */
-final class SwarmLeaver implements Leaving {
+final class SwarmLeaver implements LeaveHandler {
 
     /** Sends the leave request to any of the cluster's managers. */
-    interface Managers {
+    interface ManagerClient {
 
         /**
          * Notifies a manager that this agent is leaving.
@@ -28,31 +28,31 @@ final class SwarmLeaver implements Leaving {
          * @param stopped true if the agent has stopped serving
          * @throws IOException with a one-line reason if no manager could be notified
          */
-        LeaveClusterResponse leave(boolean ended) throws IOException;
+        LeaveClusterResponse leave(boolean stopped) throws IOException;
     }
 
     private static final Logger log = LoggerFactory.getLogger(SwarmLeaver.class);
 
-    private static final Duration LOOK = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     /** Maximum time that the caller waits for the node to drain. Leaving continues after that. */
-    private static final Duration ANSWER = Duration.ofSeconds(7);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(7);
     /** Time without a response from any manager after which the agent leaves anyway, once its tasks have exited. */
-    private static final Duration LAST_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration CONTAINERS_GO = Duration.ofSeconds(20);
+    private static final Duration MANAGER_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CONTAINER_REMOVAL_TIMEOUT = Duration.ofSeconds(20);
 
     private final TaskRegistry tasks;
-    private final Managers managers;
+    private final ManagerClient managers;
     private final Runnable endSession;
-    private final AtomicBoolean begun = new AtomicBoolean();
-    private final CountDownLatch empty = new CountDownLatch(1);
-    private volatile boolean alone;
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final CountDownLatch drained = new CountDownLatch(1);
+    private volatile boolean forced;
 
     /**
      * Creates a leaver that has not started leaving.
      *
      * @param endSession called when the session is no longer needed
      */
-    SwarmLeaver(TaskRegistry tasks, Managers managers, Runnable endSession) {
+    SwarmLeaver(TaskRegistry tasks, ManagerClient managers, Runnable endSession) {
         this.tasks = tasks;
         this.managers = managers;
         this.endSession = endSession;
@@ -60,7 +60,7 @@ final class SwarmLeaver implements Leaving {
 
     @Override
     public void leave(boolean force) throws IOException, InterruptedException {
-        if (!begun.get()) {
+        if (!started.get()) {
             try {
                 LeaveClusterResponse _ = managers.leave(false);
             } catch (IOException e) {
@@ -68,47 +68,47 @@ final class SwarmLeaver implements Leaving {
                     throw new IOException("no manager could be told that this node leaves: " + e.getMessage()
                             + ". Use `--force` to stop its tasks and leave all the same", e);
                 }
-                alone = true;
+                forced = true;
             }
-            begin();
+            startLeaving();
         }
-        boolean _ = empty.await(ANSWER.toNanos(), TimeUnit.NANOSECONDS);
+        boolean _ = drained.await(RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Starts draining the node, once the cluster has recorded that it is leaving. Idempotent. */
-    void begin() {
-        if (begun.compareAndSet(false, true)) {
+    void startLeaving() {
+        if (started.compareAndSet(false, true)) {
             log.info("This node leaves the swarm: its tasks are stopped");
-            Thread.ofVirtual().name("departure").start(this::untilEmpty);
+            Thread.ofVirtual().name("departure").start(this::drain);
         }
     }
 
     /** True once the node is drained and the session is no longer needed. */
-    boolean isEmpty() {
-        return empty.getCount() == 0;
+    boolean isDrained() {
+        return drained.getCount() == 0;
     }
 
-    private void untilEmpty() {
+    private void drain() {
         try {
-            long heard = System.nanoTime();
-            if (alone) {
+            long lastContactNanos = System.nanoTime();
+            if (forced) {
                 tasks.shutDown();
             }
-            while (!isEmpty()) {
+            while (!isDrained()) {
                 try {
-                    LeaveClusterResponse left = managers.leave(false);
-                    heard = System.nanoTime();
-                    if (left.getTasks() == 0 && !left.getManaged()) {
-                        empty.countDown();
+                    LeaveClusterResponse response = managers.leave(false);
+                    lastContactNanos = System.nanoTime();
+                    if (response.getTasks() == 0 && !response.getManaged()) {
+                        drained.countDown();
                     }
                 } catch (IOException e) {
-                    boolean patient = !alone && System.nanoTime() - heard < LAST_TIMEOUT.toNanos();
-                    if (!patient && tasks.allEnded()) {
+                    boolean awaitingManagers = !forced && System.nanoTime() - lastContactNanos < MANAGER_TIMEOUT.toNanos();
+                    if (!awaitingManagers && tasks.haveAllTerminated()) {
                         log.warn("The managers did not hear that this node has left: {}", e.getMessage());
-                        empty.countDown();
+                        drained.countDown();
                     }
                 }
-                Thread.sleep(LOOK);
+                Thread.sleep(POLL_INTERVAL);
             }
             endSession.run();
         } catch (InterruptedException e) {
@@ -123,13 +123,13 @@ final class SwarmLeaver implements Leaving {
         } catch (IOException e) {
             log.warn("The managers will miss this node before they take it for down: {}", e.getMessage());
         }
-        tasks.forgetAll();
-        Deadline end = Deadline.in(CONTAINERS_GO);
-        while (!tasks.heldTaskIds().isEmpty() && !end.isOver()) {
-            Thread.sleep(LOOK);
+        tasks.removeAll();
+        Deadline deadline = Deadline.after(CONTAINER_REMOVAL_TIMEOUT);
+        while (!tasks.taskIdsWithContainer().isEmpty() && !deadline.isExpired()) {
+            Thread.sleep(POLL_INTERVAL);
         }
-        if (!tasks.heldTaskIds().isEmpty()) {
-            log.warn("The containers of these tasks are still there: {}", tasks.heldTaskIds());
+        if (!tasks.taskIdsWithContainer().isEmpty()) {
+            log.warn("The containers of these tasks are still there: {}", tasks.taskIdsWithContainer());
         }
     }
 }

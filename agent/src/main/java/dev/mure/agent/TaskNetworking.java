@@ -40,54 +40,54 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     private static final Logger log = LoggerFactory.getLogger(TaskNetworking.class);
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(30);
     /** Long, because each change of the membership requires a new session with the managers. */
-    private static final Duration LOOK = Duration.ofMinutes(1);
-    private static final Duration FIRST_LOOK = Duration.ofSeconds(5);
+    private static final Duration MEMBERSHIP_POLL_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration FIRST_POLL_TIMEOUT = Duration.ofSeconds(5);
 
-    private record Node(TaskRegistry tasks, IngressProxy traffic) {}
+    private record Components(TaskRegistry tasks, IngressProxy ingress) {}
 
     private final NodeNetworks networks;
-    private final DnsServer names = new DnsServer();
+    private final DnsServer dnsServer = new DnsServer();
     /** Empty for an agent that manages no containers, which leaves the host's firewall rules untouched. */
     private final Optional<PortRules> portRules;
     private final Optional<AttachedContainerWatcher> containers;
-    private volatile Optional<Node> node = Optional.empty();
+    private volatile Optional<Components> components = Optional.empty();
     private volatile RouteTable routes = RouteTable.EMPTY;
     private volatile NetworkMembership membership =
             NetworkMembership.newBuilder().setTrouble("the agent has not looked yet").build();
-    private final CountDownLatch firstLook = new CountDownLatch(1);
-    private final Thread looking = Thread.ofVirtual().name("network-membership").unstarted(this::look);
+    private final CountDownLatch firstPoll = new CountDownLatch(1);
+    private final Thread membershipPoller = Thread.ofVirtual().name("network-membership").unstarted(this::pollMembership);
 
     /** Creates the components without changing anything on the host. */
-    TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKey) {
-        networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKey, this::port),
-                HostCommandRunner.ofThisMachine(), engine);
-        containers = engine.map(own -> own.containers(NodeNetworks.LABEL, this::name));
-        portRules = engine.map(_ -> new PortRules(HostCommandRunner.ofThisMachine(), nodeId,
-                networks::isInMesh, () -> node.orElseThrow().traffic));
+    TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKeyFile) {
+        networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKeyFile, this::meshPort),
+                HostCommandRunner.onHost(), engine);
+        containers = engine.map(local -> local.newContainerWatcher(NodeNetworks.NETWORK_ID_LABEL, this::updateDnsTable));
+        portRules = engine.map(_ -> new PortRules(HostCommandRunner.onHost(), nodeId,
+                networks::isInMesh, () -> components.orElseThrow().ingress));
     }
 
-    private int port() {
-        return node.orElseThrow().traffic.port();
+    private int meshPort() {
+        return components.orElseThrow().ingress.tunnelPort();
     }
 
     /**
      * Starts polling the network membership. Must be called before any task exists; the task registry cannot be a
      * constructor argument because it depends on this object.
      */
-    void begin(TaskRegistry tasks, IngressProxy traffic) throws InterruptedException {
-        node = Optional.of(new Node(tasks, traffic));
-        looking.start();
-        boolean _ = firstLook.await(FIRST_LOOK.toMillis(), TimeUnit.MILLISECONDS);
+    void start(TaskRegistry tasks, IngressProxy ingress) throws InterruptedException {
+        components = Optional.of(new Components(tasks, ingress));
+        membershipPoller.start();
+        boolean _ = firstPoll.await(FIRST_POLL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private void pollMembership() {
         try {
             while (true) {
                 membership = networks.membership();
-                firstLook.countDown();
-                networks.awaitNews(LOOK);
+                firstPoll.countDown();
+                networks.awaitMembershipChange(MEMBERSHIP_POLL_INTERVAL);
             }
         } catch (InterruptedException e) {
             log.debug("Ended");
@@ -95,17 +95,17 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     }
 
     @Override
-    public CompletableFuture<Void> follow(RouteTable now) {
-        routes = now;
-        name();
-        CompletableFuture<Void> done =
-                networks.follow(new NetworkTable(now.mesh(), List.copyOf(now.services().values())));
-        portRules.ifPresent(rules -> rules.follow(now));
-        return done.thenRun(() -> {
-            listen();
-            portRules.ifPresent(PortRules::lookAgain);
+    public CompletableFuture<Void> applyRoutes(RouteTable table) {
+        routes = table;
+        updateDnsTable();
+        CompletableFuture<Void> applied =
+                networks.apply(new NetworkTable(table.mesh(), List.copyOf(table.services().values())));
+        portRules.ifPresent(rules -> rules.applyRoutes(table));
+        return applied.thenRun(() -> {
+            listenForDns();
+            portRules.ifPresent(PortRules::resync);
             if (networks.meshAddress().isPresent()
-                    && now.mesh().getNetworksList().stream().anyMatch(one -> one.getNetwork().getAttachable())) {
+                    && table.mesh().getNetworksList().stream().anyMatch(network -> network.getNetwork().getAttachable())) {
                 containers.ifPresent(AttachedContainerWatcher::start);
             }
         });
@@ -117,67 +117,67 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     }
 
     /** Returns the path by which tasks' replies to client addresses reach the agent. */
-    TransparentReturnPath answers() {
+    TransparentReturnPath returnPath() {
         return portRules.<TransparentReturnPath>map(rules -> rules).orElse(TransparentReturnPath.NONE);
     }
 
     /** True if the agent manages port rules but this host cannot provide the transparent return path. */
-    boolean lacksAnswers() {
-        return portRules.filter(rules -> !rules.canBringAnswers()).isPresent();
+    boolean isReturnPathUnavailable() {
+        return portRules.filter(rules -> !rules.supportsReturnPath()).isPresent();
     }
 
     @Override
     public NetworkAttachments attach(Assignment task) throws ContainerRuntimeException, InterruptedException {
-        if (node.isPresent()) {
-            node.get().traffic.makeWay();
+        if (components.isPresent()) {
+            components.get().ingress.releaseEnginePorts();
         }
         if (task.getAddressesCount() == 0) {
             return NetworkAttachments.NONE;
         }
         List<Attachment> attachments = new ArrayList<>();
         for (NetworkAddress address : task.getAddressesList()) {
-            attachments.add(new Attachment(networks.join(address.getNetworkId(), TIMEOUT), address.getAddress()));
+            attachments.add(new Attachment(networks.join(address.getNetworkId(), JOIN_TIMEOUT), address.getAddress()));
         }
-        listen();
-        name();
+        listenForDns();
+        updateDnsTable();
         return new NetworkAttachments(attachments, networks.nameServers());
     }
 
     /** Prepares a network for a container that is not a task, and returns the engine's name for the network. */
     String ensureBridge(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
-        if (firstLook.getCount() == 0 && !membership.getTrouble().isEmpty()) {
+        if (firstPoll.getCount() == 0 && !membership.getTrouble().isEmpty()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "this node has no networks: " + membership.getTrouble());
         }
         String name = networks.join(networkId, timeout);
-        listen();
+        listenForDns();
         return name;
     }
 
-    private void listen() {
-        networks.meshAddress().ifPresent(names::listenAt);
+    private void listenForDns() {
+        networks.meshAddress().ifPresent(dnsServer::listenAt);
     }
 
     /**
      * Rebuilds the DNS table. Includes this node's tasks, because they send queries before they appear in any route.
      */
-    private synchronized void name() {
-        RouteTable now = routes;
+    private synchronized void updateDnsTable() {
+        RouteTable table = routes;
         // A container on this node sends queries before it has been reported to the managers.
-        List<Route> all = new ArrayList<>(now.services().values());
-        containers().ifPresent(own -> all.add(Route.newBuilder().setContainers(own).build()));
-        names.follow(DnsTable.of(now.mesh(), all,
-                node.map(known -> known.tasks.inNetworks()).orElse(List.of())));
+        List<Route> allRoutes = new ArrayList<>(table.services().values());
+        containers().ifPresent(local -> allRoutes.add(Route.newBuilder().setContainers(local).build()));
+        dnsServer.setTable(DnsTable.of(table.mesh(), allRoutes,
+                components.map(started -> started.tasks.networkedAssignments()).orElse(List.of())));
     }
 
     @Override
-    public void missing() {
-        networks.lookAtEngine();
+    public void onNetworkMissing() {
+        networks.resyncEngine();
     }
 
     @Override
-    public void started() {
-        networks.changed();
+    public void onContainerStarted() {
+        networks.onContainersChanged();
     }
 
     /** Returns the network membership that is reported to the cluster. Does not block. */
@@ -187,12 +187,12 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     /** Stops accepting connections to published ports, before the agent exits. */
     void closePorts() throws InterruptedException {
-        if (node.isPresent()) {
-            IngressProxy traffic = node.get().traffic;
+        if (components.isPresent()) {
+            IngressProxy ingress = components.get().ingress;
             if (portRules.isPresent()) {
-                portRules.get().closePorts(traffic::closePorts);
+                portRules.get().closePorts(ingress::closePorts);
             } else {
-                traffic.closePorts();
+                ingress.closePorts();
             }
         }
     }
@@ -207,9 +207,9 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
 
     @Override
     public void close() {
-        looking.interrupt();
+        membershipPoller.interrupt();
         containers.ifPresent(AttachedContainerWatcher::close);
-        names.close();
+        dnsServer.close();
         portRules.ifPresent(PortRules::close);
         networks.close();
     }

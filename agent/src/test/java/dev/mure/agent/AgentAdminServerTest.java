@@ -31,17 +31,17 @@ class AgentAdminServerTest {
     Path directory;
 
     @Test
-    void onAManagersNodeItSaysThatTheManagerDoesNotRun() throws Exception {
-        try (AgentAdminServer door = new AgentAdminServer(DataDirectory.open(directory), _ -> {})) {
-            door.start();
-            assertThat(answer(LIST)).startsWith("HTTP/1.1 400").contains("This node is not a swarm manager.");
+    void reportsThatTheManagerIsNotRunningOnAManagerNode() throws Exception {
+        try (AgentAdminServer server = new AgentAdminServer(DataDirectory.open(directory), _ -> {})) {
+            server.start();
+            assertThat(send(LIST)).startsWith("HTTP/1.1 400").contains("This node is not a swarm manager.");
             Files.createFile(directory.resolve(DataDirectory.MANAGER_IDENTITY));
-            assertThat(answer(LIST)).startsWith("HTTP/1.1 503").contains("\"code\":\"unavailable\"")
+            assertThat(send(LIST)).startsWith("HTTP/1.1 503").contains("\"code\":\"unavailable\"")
                     .contains("its manager does not run: mure manager --data-dir " + directory);
         }
     }
 
-    private String answer(String request) throws IOException {
+    private String send(String request) throws IOException {
         try (SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("agent.sock")))) {
             int _ = client.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
             return new String(Channels.newInputStream(client).readAllBytes(), StandardCharsets.US_ASCII);
@@ -50,19 +50,19 @@ class AgentAdminServerTest {
 
     /** An agent exits as soon as it has left the cluster. */
     @Test
-    void whoAskedForItHearsThatTheNodeHasLeft() throws Exception {
-        CountDownLatch asked = new CountDownLatch(1);
+    void respondsToALeaveRequestWhileClosing() throws Exception {
+        CountDownLatch requested = new CountDownLatch(1);
         CountDownLatch left = new CountDownLatch(1);
-        AgentAdminServer door = new AgentAdminServer(DataDirectory.open(directory), _ -> {
-            asked.countDown();
+        AgentAdminServer server = new AgentAdminServer(DataDirectory.open(directory), _ -> {
+            requested.countDown();
             left.await();
         });
-        door.start();
+        server.start();
         UnixDomainSocketAddress address = UnixDomainSocketAddress.of(directory.resolve("agent.sock"));
         try (SocketChannel _ = SocketChannel.open(address); SocketChannel client = SocketChannel.open(address)) {
             int _ = client.write(ByteBuffer.wrap(LEAVE.getBytes(StandardCharsets.US_ASCII)));
-            asked.await();
-            Thread closing = Thread.ofVirtual().start(door::close);
+            requested.await();
+            Thread closing = Thread.ofVirtual().start(server::close);
             left.countDown();
             assertThat(new String(Channels.newInputStream(client).readAllBytes(), StandardCharsets.US_ASCII))
                     .startsWith("HTTP/1.1 200");

@@ -20,14 +20,14 @@ class AgentArchitectureTest {
             .importPackages("dev.mure.agent");
 
     @Test
-    void onlyTheDockerRuntimeSeesTheDockerLibrary() {
+    void onlyTheDockerRuntimeDependsOnTheDockerLibrary() {
         noClasses().that().resideOutsideOfPackage("dev.mure.agent.runtime.docker..")
                 .should().dependOnClassesThat().resideInAnyPackage("com.github.dockerjava..")
                 .check(CLASSES);
     }
 
     @Test
-    void onlyTheSessionAndTheAssemblySeeGrpc() {
+    void taskRuntimeAndStorageDoNotDependOnGrpc() {
         noClasses().that()
                 .resideInAnyPackage("dev.mure.agent.task..", "dev.mure.agent.runtime..", "dev.mure.agent.storage..")
                 .should().dependOnClassesThat().resideInAnyPackage("io.grpc..")
@@ -35,7 +35,7 @@ class AgentArchitectureTest {
     }
 
     @Test
-    void theRuntimeKnowsNobody() {
+    void runtimeDoesNotDependOnHigherLayers() {
         noClasses().that().resideInAPackage("dev.mure.agent.runtime..")
                 .should().dependOnClassesThat()
                 .resideInAnyPackage("dev.mure.agent", "dev.mure.agent.task..", "dev.mure.agent.session..",
@@ -44,7 +44,7 @@ class AgentArchitectureTest {
     }
 
     @Test
-    void supervisionKnowsOnlyThePortOfTheRuntime() {
+    void supervisionDependsOnlyOnTheRuntimeInterface() {
         noClasses().that().resideInAPackage("dev.mure.agent.task..")
                 .should().dependOnClassesThat()
                 .resideInAnyPackage("dev.mure.agent", "dev.mure.agent.session..", "dev.mure.agent.storage..",
@@ -53,7 +53,7 @@ class AgentArchitectureTest {
     }
 
     @Test
-    void theStepIsPure() {
+    void taskStateMachineIsPure() {
         noClasses().that().haveSimpleNameStartingWith("TaskStep").or().haveSimpleName("TaskFacts")
                 .should().dependOnClassesThat()
                 .resideInAnyPackage("java.io..", "java.net..", "java.nio..", "java.time..", "java.util.concurrent..",
@@ -62,7 +62,7 @@ class AgentArchitectureTest {
     }
 
     @Test
-    void thereAreNoCircles() {
+    void packagesHaveNoCycles() {
         slices().matching("dev.mure.agent.(*)..").should().beFreeOfCycles().check(CLASSES);
         slices().matching("dev.mure.agent.traffic.(**)").should().beFreeOfCycles().check(CLASSES);
         slices().matching("dev.mure.agent.runtime.docker.(**)").should().beFreeOfCycles().check(CLASSES);

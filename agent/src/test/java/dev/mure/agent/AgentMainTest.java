@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("ci")
 class AgentMainTest {
 
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
     @TempDir
@@ -86,7 +86,7 @@ class AgentMainTest {
             --runtime process --keep-connections 5 | Invalid value for option '--keep-connections': '5' (expected: a duration such as 10s,
             --runtime process --name a/b          | Invalid value for option '--name': 'a/b'
             """)
-    void wrongUsageIsOneLine(String arguments, String message) {
+    void reportsUsageErrorsInOneLine(String arguments, String message) {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         int code = AgentMain.run(arguments.split(" ", -1), Map.of(), System.out,
                 new PrintStream(err, true, StandardCharsets.UTF_8));
@@ -97,7 +97,7 @@ class AgentMainTest {
     }
 
     @Test
-    void helpIsGiven() {
+    void printsHelp() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         assertThat(AgentMain.run(new String[]{"--help"}, Map.of(), new PrintStream(out, true, StandardCharsets.UTF_8),
                 System.err))
@@ -107,7 +107,7 @@ class AgentMainTest {
     }
 
     @Test
-    void anAgentRunsATaskThatOutlivesIt() throws Exception {
+    void runsATaskThatOutlivesTheAgent() throws Exception {
         Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), "{\"Cmd\": [\"/bin/sleep\", \"1000\"]}");
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
@@ -117,8 +117,8 @@ class AgentMainTest {
             assertThat(session.hello().getNodeName()).isEqualTo("worker");
             assertThat(session.hello().getDescription().getRuntime()).isEqualTo("process");
             assertThat(directory.resolve("data/node")).hasContent("id=" + session.hello().getNodeId());
-            session.assign(order(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
-            TaskStatus running = await(session, TaskState.TASK_STATE_RUNNING);
+            session.assign(assignments(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
+            TaskStatus running = awaitState(session, TaskState.TASK_STATE_RUNNING);
             ProcessHandle task = ProcessHandle.of(running.getContainer().getPid()).orElseThrow();
 
             Process second = launch("second", manager);
@@ -135,19 +135,19 @@ class AgentMainTest {
                     "Joined cluster cluster");
 
             Process third = launch("third", manager);
-            FakeSession next = manager.session();
-            assertThat(next.hello().getNodeId()).isEqualTo(session.hello().getNodeId());
-            assertThat(next.hello().getHeldTaskIdsList()).containsExactly("task1");
-            next.assign(order(TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
-            await(next, TaskState.TASK_STATE_SHUTDOWN);
-            assertThat(task.onExit()).succeedsWithin(SOON);
+            FakeSession nextSession = manager.session();
+            assertThat(nextSession.hello().getNodeId()).isEqualTo(session.hello().getNodeId());
+            assertThat(nextSession.hello().getHeldTaskIdsList()).containsExactly("task1");
+            nextSession.assign(assignments(TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
+            awaitState(nextSession, TaskState.TASK_STATE_SHUTDOWN);
+            assertThat(task.onExit()).succeedsWithin(TIMEOUT);
             third.destroyForcibly();
         }
     }
 
     /** The fake manager never sends the list of managers. */
     @Test
-    void anAgentThatIsKilledRightAfterItJoinedFindsItsWayBack() throws Exception {
+    void reconnectsWhenKilledRightAfterJoining() throws Exception {
         Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
             manager.letIn(directory.resolve("data"));
@@ -163,8 +163,8 @@ class AgentMainTest {
 
     /** A host often has a single disk, so there is no space for temporary files either. */
     @Test
-    void anAgentStartsOnAFullDiskAndWhatRunsGoesOn() throws Exception {
-        assumeTrue(TmpfsDisk.isPossible(), "needs root");
+    void startsOnAFullDiskAndKeepsTasksRunning() throws Exception {
+        assumeTrue(TmpfsDisk.isSupported(), "needs root");
         Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), "{\"Cmd\": [\"/bin/sleep\", \"1000\"]}");
         Path data = directory.resolve("data");
@@ -172,33 +172,33 @@ class AgentMainTest {
             manager.letIn(data);
             Process first = launch("first", manager);
             FakeSession session = manager.session();
-            session.assign(order("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
-            ProcessHandle task = ProcessHandle.of(await(session, TaskState.TASK_STATE_RUNNING).getContainer().getPid())
+            session.assign(assignments("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
+            ProcessHandle task = ProcessHandle.of(awaitState(session, TaskState.TASK_STATE_RUNNING).getContainer().getPid())
                     .orElseThrow();
             disk.fill();
             first.destroyForcibly().waitFor();
 
             launch("second", List.of("-Djava.io.tmpdir=" + data), manager.hostAndPort());
-            FakeSession next = manager.session();
-            assertThat(next.hello().getHeldTaskIdsList()).containsExactly("task1");
-            next.assign(order("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING));
-            next.assign(order("task2", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
-            assertThat(await(next, TaskState.TASK_STATE_REJECTED).getError()).contains("No space left on device");
+            FakeSession nextSession = manager.session();
+            assertThat(nextSession.hello().getHeldTaskIdsList()).containsExactly("task1");
+            nextSession.assign(assignments("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING));
+            nextSession.assign(assignments("task2", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
+            assertThat(awaitState(nextSession, TaskState.TASK_STATE_REJECTED).getError()).contains("No space left on device");
             assertThat(task.isAlive()).isTrue();
 
             disk.free();
-            next.assign(order("task3", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
-            await(next, TaskState.TASK_STATE_RUNNING);
-            next.assign(order("task1", TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
-            assertThat(task.onExit()).succeedsWithin(SOON);
-            next.assign(order("task3", TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
-            await(next, TaskState.TASK_STATE_SHUTDOWN);
+            nextSession.assign(assignments("task3", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
+            awaitState(nextSession, TaskState.TASK_STATE_RUNNING);
+            nextSession.assign(assignments("task1", TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
+            assertThat(task.onExit()).succeedsWithin(TIMEOUT);
+            nextSession.assign(assignments("task3", TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
+            awaitState(nextSession, TaskState.TASK_STATE_SHUTDOWN);
         }
     }
 
     /** The process takes a while to start listening; clients that connect earlier wait. */
     @Test
-    void aPublishedPortLeadsToATask() throws Exception {
+    void proxiesAPublishedPortToATask() throws Exception {
         Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), new Gson().toJson(Map.of("Cmd",
                 List.of(JAVA, "-Xmx32m", "-cp", System.getProperty("java.class.path"), PortProgram.class.getName()))));
@@ -208,29 +208,29 @@ class AgentMainTest {
             FakeSession session = manager.session();
             IngressPort port = IngressPort.newBuilder().setTargetPort(80).setPublishedPort(freePort())
                     .setOnlyAt("127.0.0.1").build();
-            Assignments order = order(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED);
-            session.assign(order.toBuilder()
-                    .setChanged(0, order.getChanged(0).toBuilder().addEndpointPorts(port))
+            Assignments assignments = assignments(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED);
+            session.assign(assignments.toBuilder()
+                    .setChanged(0, assignments.getChanged(0).toBuilder().addEndpointPorts(port))
                     .build());
-            await(session, TaskState.TASK_STATE_RUNNING);
-            String door = session.hello().getDescription().getTrafficAddress();
-            assertThat(door).startsWith("127.0.0.1:");
+            awaitState(session, TaskState.TASK_STATE_RUNNING);
+            String trafficAddress = session.hello().getDescription().getTrafficAddress();
+            assertThat(trafficAddress).startsWith("127.0.0.1:");
             session.route(Routes.newBuilder().setIndex(7).setComplete(true).addChanged(Route.newBuilder()
                     .setServiceId("web")
                     .addPorts(port)
                     .setTasksExpected(true)
                     .addTargets(RouteTarget.newBuilder().setTaskId("task1").setNodeId(session.hello().getNodeId())
-                            .setTrafficAddress(door)))
+                            .setTrafficAddress(trafficAddress)))
                     .build());
             assertThat(session.routesTaken()).isEqualTo(7);
-            Socket client = Awaitility.await().atMost(SOON).ignoreExceptions()
+            Socket client = Awaitility.await().atMost(TIMEOUT).ignoreExceptions()
                     .until(() -> new Socket(InetAddress.getLoopbackAddress(), port.getPublishedPort()),
                             Socket::isConnected);
             try (client) {
                 assertThat(client.getInputStream().readAllBytes()).asString().isEqualTo("hello");
             }
-            session.assign(order(TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
-            await(session, TaskState.TASK_STATE_SHUTDOWN);
+            session.assign(assignments(TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
+            awaitState(session, TaskState.TASK_STATE_SHUTDOWN);
         }
     }
 
@@ -241,22 +241,22 @@ class AgentMainTest {
     }
 
     @Test
-    void aManagerOfAnotherClusterIsNotTrustedAndADeadOneDoesNotHideWhy() throws Exception {
+    void distrustsAForeignManagerAndReportsWhyDespiteADeadOne() throws Exception {
         Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster");
                 FakeManager other = FakeManager.onLoopback("cluster")) {
             manager.letIn(directory.resolve("data"));
-            Process misled = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
-            Awaitility.await().atMost(SOON).untilAsserted(() -> assertThat(directory.resolve("misled.err")).content()
+            Process agent = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
+            Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(directory.resolve("misled.err")).content()
                     .contains("No session, trying on", "the certificate is not of this cluster",
                             "of a root that replaced its old one", "Connection refused"));
-            misled.destroy();
-            assertThat(misled.waitFor()).isZero();
+            agent.destroy();
+            assertThat(agent.waitFor()).isZero();
         }
     }
 
     @Test
-    void aTokenOfAnotherClusterIsNotHandedOver() throws Exception {
+    void doesNotSendATokenToAnotherCluster() throws Exception {
         CertificateAuthority other = CertificateAuthority.create("other", new SecureRandom(), Instant.now());
         JoinToken token = JoinToken.of(other.root(), JoinToken.newSecret(new SecureRandom()));
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
@@ -269,10 +269,10 @@ class AgentMainTest {
     }
 
     @Test
-    void aNodeWithAnExpiredCertificateIsToldWhatToDoWhereTheClusterDoesNotKnowItsKey() throws Exception {
+    void requestsAJoinTokenForAnExpiredCertificateWithAnUnknownKey() throws Exception {
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            Instant then = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
-            manager.letIn(directory.resolve("data"), then);
+            Instant issuedAt = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
+            manager.letIn(directory.resolve("data"), issuedAt);
             Process process = launch("process", manager);
             assertThat(process.waitFor()).isEqualTo(1);
             assertThat(Files.readAllLines(directory.resolve("process.err"))).last().asString()
@@ -281,7 +281,7 @@ class AgentMainTest {
         }
     }
 
-    private static TaskStatus await(FakeSession session, TaskState state) throws InterruptedException {
+    private static TaskStatus awaitState(FakeSession session, TaskState state) throws InterruptedException {
         while (true) {
             StatusReport report = session.report();
             session.acknowledge(report);
@@ -293,11 +293,11 @@ class AgentMainTest {
         }
     }
 
-    private static Assignments order(TaskState desired, TaskState observed) {
-        return order("task1", desired, observed);
+    private static Assignments assignments(TaskState desired, TaskState observed) {
+        return assignments("task1", desired, observed);
     }
 
-    private static Assignments order(String task, TaskState desired, TaskState observed) {
+    private static Assignments assignments(String task, TaskState desired, TaskState observed) {
         return Assignments.newBuilder()
                 .setClusterEpoch(1)
                 .setAppliedIndex(1)
@@ -315,10 +315,10 @@ class AgentMainTest {
         return launch(name, List.of(), manager.hostAndPort(), flags);
     }
 
-    private Process launch(String name, List<String> options, String join, String... flags)
+    private Process launch(String name, List<String> jvmOptions, String join, String... flags)
             throws IOException {
         List<String> command = new ArrayList<>(List.of(JAVA));
-        command.addAll(options);
+        command.addAll(jvmOptions);
         command.addAll(List.of("-XX:+UseSerialGC", "-Xmx128m", "--sun-misc-unsafe-memory-access=allow",
                 "--enable-native-access=ALL-UNNAMED",
                 "-Dlogback.configurationFile=logback.xml", "-cp", System.getProperty("java.class.path"),

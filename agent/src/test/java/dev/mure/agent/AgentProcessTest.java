@@ -17,14 +17,14 @@ class AgentProcessTest {
 
     /** The agent's service may be restarted repeatedly while clients keep their connections open. */
     @Test
-    void fourProcessesAtMostGoOnWithoutTheirAgents() throws Exception {
+    void atMostFourProcessesLingerAfterTheirAgentsStop() throws Exception {
         DataDirectory directory = DataDirectory.open(dir);
-        List<FileLock> taken = new ArrayList<>();
+        List<FileLock> locks = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            taken.add(AgentProcess.placeToRemain(directory).orElseThrow());
+            locks.add(AgentProcess.acquireDrainPermit(directory).orElseThrow());
         }
-        assertThat(AgentProcess.placeToRemain(directory)).isEmpty();
-        taken.getFirst().close();
-        assertThat(AgentProcess.placeToRemain(directory)).isPresent();
+        assertThat(AgentProcess.acquireDrainPermit(directory)).isEmpty();
+        locks.getFirst().close();
+        assertThat(AgentProcess.acquireDrainPermit(directory)).isPresent();
     }
 }

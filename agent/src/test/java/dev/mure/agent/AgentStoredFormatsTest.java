@@ -32,16 +32,16 @@ class AgentStoredFormatsTest {
     Path directory;
 
     @Test
-    void theDirectoryOfAnAgentOfFormat1() throws Exception {
+    void opensAnAgentDirectoryOfFormat1() throws Exception {
         unpack("format-1.zip");
         try (ClusterFile file = ClusterFile.open(directory.resolve("agent"))) {
             assertThat(file.record()).returns(CLUSTER, ClusterRecord::clusterId)
                     .returns(List.of("127.73.7.1:17370"), ClusterRecord::managers);
         }
         try (ProcessRuntime runtime = new ProcessRuntime(directory, directory.resolve("agent/process"), "test")) {
-            List<ExistingContainer> held = runtime.inventory(new NodeScope(CLUSTER, NODE));
-            assertThat(held).hasSize(7);
-            assertThat(held).extracting(ExistingContainer::state)
+            List<ExistingContainer> containers = runtime.listContainers(new NodeScope(CLUSTER, NODE));
+            assertThat(containers).hasSize(7);
+            assertThat(containers).extracting(ExistingContainer::state)
                     .anyMatch(state -> state instanceof ContainerState.Exited exited && exited.code() == 0)
                     .noneMatch(ContainerState.Absent.class::isInstance);
         }

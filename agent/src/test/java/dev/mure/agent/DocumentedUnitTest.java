@@ -15,7 +15,7 @@ class DocumentedUnitTest {
      * memory.
      */
     @Test
-    void tasksOutliveARestartOfTheAgentsUnit() throws IOException {
+    void tasksSurviveARestartOfTheAgentUnit() throws IOException {
         String manual = Files.readString(Path.of("../docs/install.md"));
         String unit = manual.substring(manual.indexOf("```ini"), manual.indexOf("\n```\n", manual.indexOf("```ini")));
         assertThat(unit.lines()).contains("KillMode=process", "Delegate=yes", "TasksMax=infinity")

@@ -22,18 +22,18 @@ class EngineMonitorTest {
     private static final RuntimeDescription ENGINE =
             new RuntimeDescription("docker", "28", new SpecSupport(List.of(), List.of()), false);
 
-    private final BlockingQueue<String> asked = new SynchronousQueue<>();
+    private final BlockingQueue<String> invocations = new SynchronousQueue<>();
 
     @Test
-    void anEngineThatAnswersIsSeldomAskedWhoItIs() throws InterruptedException {
-        assertThat(firstQuestions(32, 0)).startsWith("describe", "ping").filteredOn("describe"::equals)
+    void rarelyDescribesAResponsiveEngine() throws InterruptedException {
+        assertThat(firstCalls(32, 0)).startsWith("describe", "ping").filteredOn("describe"::equals)
                 .hasSizeBetween(2, 4);
     }
 
     /** The engine may have been upgraded in the meantime. */
     @Test
-    void oneThatWasOutOfReachIsAskedAtOnce() throws InterruptedException {
-        assertThat(firstQuestions(6, 4)).endsWith("ping", "describe", "ping");
+    void describesTheEngineImmediatelyAfterAnOutage() throws InterruptedException {
+        assertThat(firstCalls(6, 4)).endsWith("ping", "describe", "ping");
     }
 
     /**
@@ -41,22 +41,22 @@ class EngineMonitorTest {
      *
      * @param failingCall the 1-based number of the call that fails; 0 for none
      */
-    private List<String> firstQuestions(int count, int unanswered) throws InterruptedException {
+    private List<String> firstCalls(int count, int failingCall) throws InterruptedException {
         AtomicInteger number = new AtomicInteger();
         ContainerRuntime runtime = (ContainerRuntime) Proxy.newProxyInstance(getClass().getClassLoader(),
                 new Class<?>[]{ContainerRuntime.class}, (_, method, _) -> {
-                    asked.put(method.getName());
-                    if (number.incrementAndGet() == unanswered) {
+                    invocations.put(method.getName());
+                    if (number.incrementAndGet() == failingCall) {
                         throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "gone");
                     }
                     return ENGINE;
                 });
-        List<String> questions = new ArrayList<>();
+        List<String> calls = new ArrayList<>();
         try (EngineMonitor _ = EngineMonitor.start(runtime, Duration.ZERO)) {
-            while (questions.size() < count) {
-                questions.add(asked.take());
+            while (calls.size() < count) {
+                calls.add(invocations.take());
             }
         }
-        return questions;
+        return calls;
     }
 }

@@ -15,7 +15,7 @@ class StateDirectoryTest {
     Path data;
 
     @Test
-    void whatAnAgentLeftInTheDataDirectoryIsTakenAlong() throws IOException {
+    void migratesExistingStateFromTheDataDirectory() throws IOException {
         Path state = data.resolveSibling(data.getFileName() + "-agent");
         Files.createDirectories(data.resolve("agent/process/task"));
         Files.writeString(data.resolve("agent/cluster"), "cluster=c\n");
@@ -31,7 +31,7 @@ class StateDirectoryTest {
     }
 
     @Test
-    void usuallyItStaysInTheDataDirectory() throws IOException {
+    void staysInTheDataDirectoryByDefault() throws IOException {
         assertThat(StateDirectory.open(data, data.resolve("agent"))).isEqualTo(data.resolve("agent"));
     }
 }

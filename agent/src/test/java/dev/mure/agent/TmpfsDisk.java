@@ -19,7 +19,7 @@ public final class TmpfsDisk implements AutoCloseable {
     }
 
     /** True if this process may mount a tmpfs. */
-    public static boolean isPossible() {
+    public static boolean isSupported() {
         return System.getProperty("user.name", "").equals("root");
     }
 

@@ -58,7 +58,7 @@ final class CommandTree {
                     "version",
                     "help");
     /** The root flags that take a value. */
-    private static final List<String> WITH_VALUE = List.of("--host", "-H", "--context", "-c");
+    private static final List<String> FLAGS_WITH_VALUE = List.of("--host", "-H", "--context", "-c");
     private static final int HELP_WIDTH = 100;
 
     private final CommandLine root;
@@ -94,14 +94,14 @@ final class CommandTree {
     /** Builds the branch that the arguments name; all verbs of the noun if they name no verb. */
     static CommandTree forArguments(List<String> arguments) {
         CommandTree tree = new CommandTree();
-        int noun = nextName(arguments, 0);
+        int noun = nextNameIndex(arguments, 0);
         String name = noun < arguments.size() ? arguments.get(noun) : "";
         CommandGroup group = group(name);
         if (group != null) {
-            int verb = nextName(arguments, noun + 1);
+            int verb = nextNameIndex(arguments, noun + 1);
             tree.add(name, group, verb < arguments.size() ? arguments.get(verb) : "");
         } else {
-            tree.command = single(name);
+            tree.command = standaloneCommand(name);
             if (tree.command != null) {
                 add(tree.root, name, tree.command.spec());
             } else {
@@ -117,13 +117,13 @@ final class CommandTree {
         CommandTree tree = new CommandTree();
         for (String noun : NOUNS) {
             CommandGroup group = group(noun);
-            Command single = single(noun);
+            Command standalone = standaloneCommand(noun);
             if (group != null) {
                 tree.add(noun, group, "");
-            } else if (single != null) {
-                add(tree.root, noun, single.spec());
+            } else if (standalone != null) {
+                add(tree.root, noun, standalone.spec());
             } else {
-                tree.addOther(noun, Installation.ofThisProcess());
+                tree.addDaemon(noun, Installation.current());
             }
         }
         CommandLineSettings.finish(tree.root, NAME);
@@ -155,7 +155,7 @@ final class CommandTree {
         };
     }
 
-    private static @Nullable Command single(String name) {
+    private static @Nullable Command standaloneCommand(String name) {
         return switch (name) {
             case "doctor" -> new DoctorCommand();
             case "import" -> new ImportCommand();
@@ -168,7 +168,7 @@ final class CommandTree {
             case "top" -> new TopCommand();
             case "ui" -> new UiCommand();
             case "version" -> new VersionCommand();
-            case "help" -> new HelpCommand(NOUNS, CommandTree::run, Installation.ofThisProcess());
+            case "help" -> new HelpCommand(NOUNS, CommandTree::run, Installation.current());
             case "reference" -> new ReferenceCommand(CommandTree::complete);
             default -> null;
         };
@@ -182,12 +182,12 @@ final class CommandTree {
      * @param installation the installation from which the command's flags are loaded; if empty, the command is only
      *     listed
      */
-    private void addOther(String name, Optional<Installation> installation) {
-        DaemonCommand program = Objects.requireNonNull(DaemonCommand.named(name), name);
+    private void addDaemon(String name, Optional<Installation> installation) {
+        DaemonCommand daemon = Objects.requireNonNull(DaemonCommand.named(name), name);
         if (installation.isPresent()) {
-            root.addSubcommand(name, program.whole(installation.get()));
+            root.addSubcommand(name, daemon.loadModel(installation.get()));
         } else {
-            add(root, name, program.outline());
+            add(root, name, daemon.stub());
         }
     }
 
@@ -215,13 +215,13 @@ final class CommandTree {
     private void addNouns() {
         for (String noun : NOUNS) {
             CommandGroup group = group(noun);
-            Command single = single(noun);
+            Command standalone = standaloneCommand(noun);
             if (group != null) {
                 root.addSubcommand(noun, new CommandLine(FlagSpecs.command("COMMAND", group.description()).build()));
-            } else if (single != null) {
-                add(root, noun, single.spec());
+            } else if (standalone != null) {
+                add(root, noun, standalone.spec());
             } else {
-                addOther(noun, Optional.empty());
+                addDaemon(noun, Optional.empty());
             }
         }
     }
@@ -234,12 +234,12 @@ final class CommandTree {
     }
 
     /** Returns the index of the next argument that is neither a root flag nor the value of one. */
-    private static int nextName(List<String> arguments, int from) {
-        int at = from;
-        while (at < arguments.size() && arguments.get(at).startsWith("-")) {
-            at += WITH_VALUE.contains(arguments.get(at)) ? 2 : 1;
+    private static int nextNameIndex(List<String> arguments, int from) {
+        int index = from;
+        while (index < arguments.size() && arguments.get(index).startsWith("-")) {
+            index += FLAGS_WITH_VALUE.contains(arguments.get(index)) ? 2 : 1;
         }
-        return at;
+        return index;
     }
 
     /** Configures picocli, which only parses arguments and prints help; Mure handles everything else. */

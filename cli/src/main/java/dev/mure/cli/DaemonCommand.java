@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param mainClass must have a static method {@code commandLine()}
  */
-record DaemonCommand(String name, String main, String description) {
+record DaemonCommand(String name, String mainClass, String description) {
 
     /** Returns null for commands that the CLI runs itself. */
     static @Nullable DaemonCommand named(String name) {
@@ -33,14 +33,14 @@ record DaemonCommand(String name, String main, String description) {
     }
 
     /** Returns a stub without flags, for command listings. */
-    CommandSpec outline() {
+    CommandSpec stub() {
         return FlagSpecs.command("[OPTIONS]", description).build();
     }
 
     /**
      * Loads the full model, with all flags and subcommands as the daemon declares them, for completion and the manual.
      */
-    CommandLine whole(Installation installation) {
+    CommandLine loadModel(Installation installation) {
         try {
             List<URL> jars = new ArrayList<>();
             for (String jar : Files.readAllLines(installation.lib().resolve(name + ".classpath"))) {
@@ -48,7 +48,7 @@ record DaemonCommand(String name, String main, String description) {
             }
             // The loader stays open, because the model loads classes lazily. Picocli comes from the parent loader.
             ClassLoader loader = new URLClassLoader(jars.toArray(URL[]::new), DaemonCommand.class.getClassLoader());
-            CommandLine line = (CommandLine) loader.loadClass(main).getMethod("commandLine").invoke(null);
+            CommandLine line = (CommandLine) loader.loadClass(mainClass).getMethod("commandLine").invoke(null);
             line.getCommandSpec().name(name);
             abbreviate(line);
             return line;

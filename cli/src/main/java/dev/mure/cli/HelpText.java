@@ -42,18 +42,18 @@ final class HelpText extends Help {
 
     @Override
     public IParamLabelRenderer parameterLabelRenderer() {
-        IParamLabelRenderer usual = super.parameterLabelRenderer();
+        IParamLabelRenderer defaultRenderer = super.parameterLabelRenderer();
         return new IParamLabelRenderer() {
             @Override
             public Text renderParameterLabel(ArgSpec option, Ansi ansi, List<IStyle> styles) {
                 return option.type() == boolean.class
                         ? Ansi.OFF.text("")
-                        : usual.renderParameterLabel(option, ansi, styles);
+                        : defaultRenderer.renderParameterLabel(option, ansi, styles);
             }
 
             @Override
             public String separator() {
-                return usual.separator();
+                return defaultRenderer.separator();
             }
         };
     }

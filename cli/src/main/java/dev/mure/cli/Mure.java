@@ -12,7 +12,7 @@ import dev.mure.cli.process.BrokenPipeException;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.StandardStream;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.NameSuggestion;
 import dev.mure.features.MureVersion;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ public final class Mure {
                 new CliEnvironment(System.in, StandardStream.out(), StandardStream.err(), System.getenv(),
                         TimeSource.SYSTEM,
                         RandomIds.UUIDS,
-                        Screen.OF_THIS_PROCESS, InterruptHooks.OF_THIS_PROCESS);
+                        Screen.SYSTEM, InterruptHooks.SYSTEM);
         ExitCode exitCode = new Mure(environment).run(arguments);
         if (exitCode == ExitCode.OK) {
             // No System.exit: a training run for the AOT cache must exit normally.
@@ -62,7 +62,7 @@ public final class Mure {
             // The reader closed the pipe because it has all the output that it needs.
             return exitCode;
         } catch (CommandException e) {
-            say(e, "");
+            printError(e, "");
             return e.exitCode();
         }
     }
@@ -76,11 +76,11 @@ public final class Mure {
             return run(List.copyOf(swapped));
         }
         CommandTree tree = CommandTree.forArguments(arguments);
-        CommandSpec place = tree.root().getCommandSpec();
+        CommandSpec command = tree.root().getCommandSpec();
         try {
             if (!arguments.isEmpty() && DaemonCommand.named(arguments.getFirst()) != null
                     && !arguments.contains("--help")) {
-                throw new UsageErrors(
+                throw new CliUsageException(
                         "'" + arguments.getFirst() + "' is another program: start it with the launcher bin/mure");
             }
             ParseResult root = tree.root().parseArgs(arguments.toArray(new String[0]));
@@ -88,12 +88,12 @@ public final class Mure {
             while (leaf.hasSubcommand()) {
                 leaf = leaf.subcommand();
             }
-            place = leaf.commandSpec();
+            command = leaf.commandSpec();
             return run(tree.command(), root, leaf);
         } catch (ParameterException e) {
-            return report(new UsageErrors(words(e)), e.getCommandLine().getCommandSpec());
+            return report(new CliUsageException(describe(e)), e.getCommandLine().getCommandSpec());
         } catch (CommandException e) {
-            return report(e, place);
+            return report(e, command);
         } catch (BrokenPipeException e) {
             throw e;
         } catch (RuntimeException e) {
@@ -105,7 +105,7 @@ public final class Mure {
 
     private ExitCode run(@Nullable Command command, ParseResult root, ParseResult leaf) {
         if (root.matchedOptionValue("--version", Boolean.FALSE)) {
-            environment.out().append("mure ").append(MureVersion.OWN).append('\n');
+            environment.out().append("mure ").append(MureVersion.CURRENT).append('\n');
             return ExitCode.OK;
         }
         if (leaf.matchedOptionValue("--help", Boolean.FALSE) || command == null) {
@@ -118,19 +118,19 @@ public final class Mure {
     }
 
     /** Prints the error as one line. A usage error also refers to the command's help. */
-    private ExitCode report(CommandException failure, CommandSpec place) {
+    private ExitCode report(CommandException failure, CommandSpec command) {
         try {
             environment.out().flush();
         } catch (BrokenPipeException e) {
             // Stderr may still have a reader.
         }
-        say(failure, failure.exitCode() == ExitCode.WRONG_USAGE
-                ? "; see '" + place.qualifiedName(" ") + " --help'"
+        printError(failure, failure.exitCode() == ExitCode.WRONG_USAGE
+                ? "; see '" + command.qualifiedName(" ") + " --help'"
                 : "");
         return failure.exitCode();
     }
 
-    private void say(CommandException failure, String advice) {
+    private void printError(CommandException failure, String advice) {
         try {
             environment.err().append("mure: ").append(failure.getMessage().replace('\n', ' ').strip()).append(advice)
                     .append('\n').flush();
@@ -140,9 +140,9 @@ public final class Mure {
     }
 
     /** Converts a picocli parse error to Mure's own message. */
-    private static String words(ParameterException e) {
+    private static String describe(ParameterException e) {
         if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
-            return unmatched(unmatched);
+            return describeUnmatched(unmatched);
         }
         if (e instanceof MissingParameterException missing && !missing.getMissing().isEmpty()
                 && missing.getMissing().getFirst() instanceof OptionSpec option) {
@@ -152,21 +152,21 @@ public final class Mure {
         return message.isEmpty() ? message : Character.toLowerCase(message.charAt(0)) + message.substring(1);
     }
 
-    private static String unmatched(UnmatchedArgumentException e) {
-        CommandLine place = e.getCommandLine();
+    private static String describeUnmatched(UnmatchedArgumentException e) {
+        CommandLine command = e.getCommandLine();
         String first = e.getUnmatched().getFirst();
         if (first.startsWith("-")) {
             int equals = first.indexOf('=');
             String flag = equals < 0 ? first : first.substring(0, equals);
-            boolean misplaced = place.getParent() != null
+            boolean misplaced = command.getParent() != null
                     && (flag.equals("--host") || flag.equals("-H") || flag.equals("--context") || flag.equals("-c"));
             return "unknown flag: " + flag
                     + (misplaced ? " (it goes before the command: mure " + flag + " VALUE COMMAND)" : "");
         }
-        if (place.getSubcommands().isEmpty()) {
+        if (command.getSubcommands().isEmpty()) {
             return "unexpected argument \"" + first + "\"";
         }
-        String near = NameSuggestion.of(first, place.getSubcommands().keySet());
-        return "unknown command '" + first + "'" + (near == null ? "" : " (did you mean '" + near + "'?)");
+        String suggestion = NameSuggestion.of(first, command.getSubcommands().keySet());
+        return "unknown command '" + first + "'" + (suggestion == null ? "" : " (did you mean '" + suggestion + "'?)");
     }
 }

@@ -79,7 +79,7 @@ class CommandLineFuzzTest {
             List<String> values = words.stream().filter(word -> word.startsWith("~")).map(word -> word.substring(1))
                     .toList();
             int[] run = {0};
-            Fuzz.refusing().texts(values, runsEach, value -> assertAnswered(spoilt(words, value, run[0]++)));
+            Fuzz.allowing().fuzzStrings(values, runsEach, value -> assertAnswered(spoilt(words, value, run[0]++)));
         }
         manager.close();
     }
@@ -129,7 +129,7 @@ class CommandLineFuzzTest {
         String good = CliRun.of(variables, new FakeTime(), "context", "export", "good", "-").out();
         Path file = directory.resolve("config/contexts/good.json");
         Path imported = directory.resolve("imported");
-        Fuzz.refusing().texts(List.of(good), Fuzz.runs() / 4, text -> {
+        Fuzz.allowing().fuzzStrings(List.of(good), Fuzz.runs() / 4, text -> {
             Files.write(file, text.getBytes(StandardCharsets.UTF_8));
             assertAnswered("context", "ls");
             assertAnswered("context", "inspect", "good");
@@ -137,7 +137,7 @@ class CommandLineFuzzTest {
             assertAnswered("context", "import", "other", imported.toString());
             assertAnswered("context", "rm", "-f", "other");
         });
-        Fuzz.refusing().texts(List.of(Files.readString(certificate)), Fuzz.runs() / 4, text -> {
+        Fuzz.allowing().fuzzStrings(List.of(Files.readString(certificate)), Fuzz.runs() / 4, text -> {
             Files.write(certificate, text.getBytes(StandardCharsets.UTF_8));
             assertAnswered("context", "create", "other", "--host", "tcp://h:1", "--cert",
                     certificate.toString());

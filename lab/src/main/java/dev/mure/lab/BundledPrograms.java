@@ -19,7 +19,7 @@ import java.util.zip.ZipInputStream;
 final class BundledPrograms {
 
     private static final String RESOURCE = "mure-programs.zip";
-    private static final int OLDEST_JDK = 25;
+    private static final int MIN_JDK_VERSION = 25;
 
     private BundledPrograms() {}
 
@@ -44,7 +44,7 @@ final class BundledPrograms {
                 throw new LabFailure("no program may run in " + ClusterFolder.PARENT
                         + ": unpack Mure's archive, and name it with -Dmure.dist=FOLDER");
             }
-            return Optional.of(new Distribution(launcher, jdk()));
+            return Optional.of(new Distribution(launcher, jdkEnvironment()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -54,8 +54,8 @@ final class BundledPrograms {
      * Points the launcher to this JVM's JDK, which may be known only to the build tool. If that JDK is too old, the
      * launcher searches for another.
      */
-    private static Map<String, String> jdk() {
-        return Runtime.version().feature() >= OLDEST_JDK
+    private static Map<String, String> jdkEnvironment() {
+        return Runtime.version().feature() >= MIN_JDK_VERSION
                 ? Map.of("JAVA_HOME", System.getProperty("java.home"))
                 : Map.of();
     }

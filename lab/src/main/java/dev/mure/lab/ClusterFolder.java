@@ -21,7 +21,7 @@ public final class ClusterFolder implements AutoCloseable {
     /** Not {@code java.io.tmpdir}, because build tools set that to paths that are too long for Unix sockets. */
     public static final Path PARENT = Path.of("/tmp");
 
-    private static final long SWEEP_SECONDS = 60;
+    private static final long SWEEP_TIMEOUT_SECONDS = 60;
 
     private final Path path;
     private final Process sweeper;
@@ -90,24 +90,24 @@ public final class ClusterFolder implements AutoCloseable {
 
     /** An alternative to {@link #close} that kills all processes but keeps the files for inspection. */
     public void leaveFiles() {
-        end("directory");
+        runSweeper("directory");
     }
 
     @Override
     public void close() {
-        end("");
+        runSweeper("");
     }
 
-    private synchronized void end(String kept) {
+    private synchronized void runSweeper(String keepOption) {
         if (closed) {
             return;
         }
         closed = true;
         try {
-            try (Writer order = sweeper.outputWriter(UTF_8)) {
-                order.write(kept + "\n");
+            try (Writer stdin = sweeper.outputWriter(UTF_8)) {
+                stdin.write(keepOption + "\n");
             }
-            if (!sweeper.waitFor(SWEEP_SECONDS, TimeUnit.SECONDS) || sweeper.exitValue() != 0) {
+            if (!sweeper.waitFor(SWEEP_TIMEOUT_SECONDS, TimeUnit.SECONDS) || sweeper.exitValue() != 0) {
                 throw new LabFailure("cannot remove " + path);
             }
         } catch (IOException e) {

@@ -27,12 +27,12 @@ import java.util.List;
 public final class ClusterReader {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration TIMEOUT_WITH_ONE = Duration.ofSeconds(3);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
 
-    private final List<ManagerDoor> doors;
+    private final List<ManagerDoor> endpoints;
 
-    ClusterReader(List<ManagerDoor> doors) {
-        this.doors = List.copyOf(doors);
+    ClusterReader(List<ManagerDoor> endpoints) {
+        this.endpoints = List.copyOf(endpoints);
     }
 
     /** Returns all tasks. */
@@ -64,22 +64,22 @@ public final class ClusterReader {
     }
 
     private <T> T read(String method, MessageLite request, Parser<T> parser) {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (true) {
-            String why = "";
-            for (ManagerDoor door : doors) {
+            String lastFailure = "";
+            for (ManagerDoor endpoint : endpoints) {
                 try {
-                    return door.call(method, request, parser, TIMEOUT_WITH_ONE);
+                    return endpoint.call(method, request, parser, CALL_TIMEOUT);
                 } catch (ControlException e) {
                     if (!e.passes()) {
                         throw e;
                     }
-                    why = door + ": " + e.getMessage();
+                    lastFailure = endpoint + ": " + e.getMessage();
                 } catch (IOException e) {
-                    why = door + ": " + e;
+                    lastFailure = endpoint + ": " + e;
                 }
             }
-            Polling.pause("an answer to " + method + "; the last try: " + why, begun, TIMEOUT);
+            Polling.sleepOrTimeOut("an answer to " + method + "; the last try: " + lastFailure, startNanos, TIMEOUT);
         }
     }
 }

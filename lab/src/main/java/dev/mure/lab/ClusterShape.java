@@ -67,13 +67,13 @@ public record ClusterShape(List<String> managers, List<String> agents, List<Stri
         return withManagerFlags("--election-timeout", Long.toString(timeout.toMillis()));
     }
 
-    private ClusterShape withManagerFlags(String... more) {
-        List<String> flags = Stream.concat(managerFlags.stream(), Stream.of(more)).toList();
+    private ClusterShape withManagerFlags(String... extra) {
+        List<String> flags = Stream.concat(managerFlags.stream(), Stream.of(extra)).toList();
         return new ClusterShape(managers, agents, flags, equipment);
     }
 
     /** Returns a copy whose nodes have this equipment. */
-    public ClusterShape with(Set<Equipment> more) {
-        return new ClusterShape(managers, agents, managerFlags, more);
+    public ClusterShape with(Set<Equipment> extra) {
+        return new ClusterShape(managers, agents, managerFlags, extra);
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Distribution(Path launcher, Map<String, String> environment) {
 
-    private static final long TRAINING_LIMIT_SECONDS = 600;
+    private static final long TRAINING_TIMEOUT_SECONDS = 600;
 
     /** Cached per JVM, because preparing it takes seconds. */
     private static @Nullable Distribution ofThisBuild;
@@ -57,7 +57,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         }
         Distribution distribution = new Distribution(launcher, environment);
         if (Files.isWritable(launcher.getParent())) {
-            distribution.train();
+            distribution.createAotCaches();
         }
         return distribution;
     }
@@ -65,25 +65,25 @@ public record Distribution(Path launcher, Map<String, String> environment) {
     /**
      * Without AOT caches, process startup would load the host so heavily that other tests fail for no visible reason.
      */
-    private void train() {
-        Path output = launcher.resolveSibling("aot-cache.log");
+    private void createAotCaches() {
+        Path logFile = launcher.resolveSibling("aot-cache.log");
         try {
             ProcessBuilder builder = new ProcessBuilder(List.of(launcher.toString(), "aot-cache"))
                     .redirectErrorStream(true)
-                    .redirectOutput(output.toFile());
+                    .redirectOutput(logFile.toFile());
             builder.environment().putAll(environment());
             // Create the caches with the default options, as users do.
             builder.environment().remove("MURE_JAVA_OPTS");
             Process process = builder.start();
-            if (!process.waitFor(TRAINING_LIMIT_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(TRAINING_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure("mure aot-cache did not end within " + TRAINING_LIMIT_SECONDS + " s");
+                throw new LabFailure("mure aot-cache did not end within " + TRAINING_TIMEOUT_SECONDS + " s");
             }
-            String said = Files.readString(output);
-            if (said.contains("starts stay slower")) {
-                throw new LabFailure("mure aot-cache made none: " + said);
+            String output = Files.readString(logFile);
+            if (output.contains("starts stay slower")) {
+                throw new LabFailure("mure aot-cache made none: " + output);
             }
-            Files.delete(output);
+            Files.delete(logFile);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

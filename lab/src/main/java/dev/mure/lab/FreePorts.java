@@ -13,25 +13,25 @@ import java.util.Set;
  */
 public final class FreePorts {
 
-    private static final int LOWEST = 12_000;
-    private static final int HIGHEST = 30_000;
-    private static final int TRIES = 1000;
+    private static final int MIN_PORT = 12_000;
+    private static final int MAX_PORT = 30_000;
+    private static final int MAX_ATTEMPTS = 1000;
 
-    private static final Set<Integer> GIVEN = new HashSet<>();
+    private static final Set<Integer> ALLOCATED = new HashSet<>();
     private static final Random RANDOM = new Random();
 
     private FreePorts() {}
 
     /** Returns a free port that has not been returned before. */
     public static synchronized int next() {
-        for (int i = 0; i < TRIES; i++) {
-            int port = RANDOM.nextInt(LOWEST, HIGHEST);
-            if (!GIVEN.contains(port) && isFree(port)) {
-                GIVEN.add(port);
+        for (int i = 0; i < MAX_ATTEMPTS; i++) {
+            int port = RANDOM.nextInt(MIN_PORT, MAX_PORT);
+            if (!ALLOCATED.contains(port) && isFree(port)) {
+                ALLOCATED.add(port);
                 return port;
             }
         }
-        throw new LabFailure("no free port between " + LOWEST + " and " + HIGHEST);
+        throw new LabFailure("no free port between " + MIN_PORT + " and " + MAX_PORT);
     }
 
     private static boolean isFree(int port) {

@@ -32,7 +32,7 @@ public final class Lab {
      * True while AOT caches are being recorded in a lab. Its processes must then run exactly as in production, and
      * nothing may be mounted, because an installer does the recording.
      */
-    private static final boolean RECORDS_CACHES = System.getenv("MURE_AOT_RECORD") != null;
+    private static final boolean RECORDING_AOT_CACHES = System.getenv("MURE_AOT_RECORD") != null;
 
     private Lab() {}
 
@@ -49,7 +49,7 @@ public final class Lab {
         Network network = new RelayNetwork(directory.folder("hosts"));
         try {
             return LocalCluster.start(shape(managers, agents), new AgentRuntime.Processes(), network,
-                    RECORDS_CACHES ? distribution : quickToStart(distribution), directory);
+                    RECORDING_AOT_CACHES ? distribution : withFastStartup(distribution), directory);
         } catch (RuntimeException | LabFailure e) {
             try (network; directory) {
                 throw e;
@@ -63,10 +63,10 @@ public final class Lab {
                     + MOST_MANAGERS + " and 0 to " + MOST_AGENTS);
         }
         Set<Equipment> equipment = EnumSet.of(Equipment.SESSION);
-        if (!RECORDS_CACHES && SteppedClock.isPossible()) {
+        if (!RECORDING_AOT_CACHES && SteppedClock.isPossible()) {
             equipment.add(Equipment.CLOCK);
         }
-        if (!RECORDS_CACHES && SmallDisk.isPossible()) {
+        if (!RECORDING_AOT_CACHES && SmallDisk.isPossible()) {
             equipment.add(Equipment.SMALL_DISK);
         }
         return ClusterShape.of(managers, agents).withElectionTimeout(ELECTION_TIMEOUT).with(equipment);
@@ -76,7 +76,7 @@ public final class Lab {
      * Tunes the JVMs for fast startup. No lab process is busy enough to benefit from the second JIT tier or from
      * compiling ahead of use.
      */
-    private static Distribution quickToStart(Distribution distribution) {
+    private static Distribution withFastStartup(Distribution distribution) {
         Map<String, String> environment = new HashMap<>(distribution.environment());
         environment.putIfAbsent("MURE_JAVA_OPTS",
                 "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining "

@@ -27,20 +27,20 @@ public final class LocalCluster implements AutoCloseable {
     /** Maximum time for a cluster to converge after a fault; far above the usual time. */
     public static final Duration SETTLE_LIMIT = Duration.ofSeconds(45);
 
-    private static final Duration START_LIMIT = Duration.ofMinutes(3);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     /** Long, because a JVM that records an AOT cache assembles it at exit. */
-    private static final Duration SHUTDOWN_LIMIT = Duration.ofMinutes(6);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(6);
 
     private final ClusterShape shape;
     private final Distribution distribution;
     private final ClusterFolder directory;
     private final Network network;
-    private final Machines machines;
+    private final NodeFactory nodeFactory;
     private final ProcessImages images;
     private final Steering steering;
     private final Map<String, ManagerNode> managers = new LinkedHashMap<>();
     private final Map<String, MureProcess> agents = new LinkedHashMap<>();
-    private int lastManager;
+    private int lastManagerNumber;
 
     private LocalCluster(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
             ClusterFolder directory) {
@@ -48,10 +48,10 @@ public final class LocalCluster implements AutoCloseable {
         this.distribution = distribution;
         this.network = network;
         this.directory = directory;
-        this.machines = new Machines(shape, runtime, network, distribution, directory);
+        this.nodeFactory = new NodeFactory(shape, runtime, network, distribution, directory);
         this.images = new ProcessImages(directory.folder("images"), directory.folder("steering"));
         this.steering = new Steering(directory.folder("steering"));
-        this.lastManager = shape.managers().size();
+        this.lastManagerNumber = shape.managers().size();
     }
 
     /** Starts a cluster and waits until all nodes are ready. */
@@ -101,28 +101,28 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private void startAll() {
-        ManagerNode first = enlist(newManager(shape.managers().get(0), "--init"));
+        ManagerNode first = register(newManager(shape.managers().get(0), "--init"));
         first.process().start();
-        Polling.until("the first manager", START_LIMIT, () -> {
+        Polling.until("the first manager", START_TIMEOUT, () -> {
             first.process().requireAlive();
-            return first.listens();
+            return first.isListening();
         });
         awaitLeader();
         shape.managers().stream().skip(1)
-                .forEach(name -> enlist(newManager(name, "--join", first.address())).process().start());
+                .forEach(name -> register(newManager(name, "--join", first.address())).process().start());
         shape.agents().forEach(name -> addAgent(name).start());
-        Polling.untilNone(START_LIMIT, () -> {
+        Polling.untilNone(START_TIMEOUT, () -> {
             processes().forEach(MureProcess::requireAlive);
-            return missing();
+            return firstUnmetCondition();
         });
     }
 
     /** Adds another manager without starting it. */
     public ManagerNode addManager(String... flags) {
-        return enlist(newManager("m" + ++lastManager, flags));
+        return register(newManager("m" + ++lastManagerNumber, flags));
     }
 
-    private ManagerNode enlist(ManagerNode manager) {
+    private ManagerNode register(ManagerNode manager) {
         managers.put(manager.name(), manager);
         return manager;
     }
@@ -141,18 +141,18 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Replaces a manager with one that has the same data directory and ports but other flags; does not start it. */
     public ManagerNode withFlags(ManagerNode manager, String... flags) {
-        return enlist(manager(manager.name(), manager.grpcPort(), manager.raftPort(), flags));
+        return register(manager(manager.name(), manager.grpcPort(), manager.raftPort(), flags));
     }
 
     /** Replaces a manager with one that has the same data directory but another gRPC port; does not start it. */
     public ManagerNode withGrpcPort(ManagerNode manager, int port) {
-        return enlist(manager(manager.name(), port, manager.raftPort()));
+        return register(manager(manager.name(), port, manager.raftPort()));
     }
 
     /** Stops a manager gracefully, as for an upgrade, and restarts it from another distribution. */
     public ManagerNode replaceBuild(ManagerNode manager, Distribution build) {
         manager.process().terminate();
-        machines.install(manager.name(), build);
+        nodeFactory.install(manager.name(), build);
         ManagerNode other = withFlags(manager);
         other.process().start();
         return other;
@@ -163,15 +163,15 @@ public final class LocalCluster implements AutoCloseable {
      * running.
      */
     public void replaceBuild(MureProcess agent, Distribution build) {
-        String before = session(agent.name());
-        machines.install(agent.name(), build);
+        String previousSession = sessionId(agent.name());
+        nodeFactory.install(agent.name(), build);
         MureProcess other = addAgent(agent.name());
         agent.terminate();
         other.start();
-        Polling.until("another session of " + agent.name(), START_LIMIT, () -> !session(agent.name()).equals(before));
+        Polling.until("another session of " + agent.name(), START_TIMEOUT, () -> !sessionId(agent.name()).equals(previousSession));
     }
 
-    private String session(String agent) {
+    private String sessionId(String agent) {
         return reader().nodes().stream().map(NodeView::getNode).filter(node -> node.getName().equals(agent))
                 .map(node -> node.getSession().getId()).findFirst().orElseThrow();
     }
@@ -182,8 +182,8 @@ public final class LocalCluster implements AutoCloseable {
      */
     public MureProcess stranger(String program, String name, List<String> flags) {
         return program.equals("manager")
-                ? machines.manager(name, FreePorts.next(), FreePorts.next(), flags, Map.of(), name).process()
-                : machines.agent(name, flags, Map.of());
+                ? nodeFactory.createManager(name, FreePorts.next(), FreePorts.next(), flags, Map.of(), name).process()
+                : nodeFactory.createAgent(name, flags, Map.of());
     }
 
     /**
@@ -212,13 +212,13 @@ public final class LocalCluster implements AutoCloseable {
 
     private ManagerNode manager(String name, int grpcPort, int raftPort, String... flags) {
         boolean joins = List.of(flags).contains("--join") && !List.of(flags).contains("--standby");
-        return machines.manager(name, grpcPort, raftPort, List.of(flags),
-                joins ? token(CertificateRole.CERTIFICATE_ROLE_MANAGER) : Map.of(),
+        return nodeFactory.createManager(name, grpcPort, raftPort, List.of(flags),
+                joins ? tokenEnvironment(CertificateRole.CERTIFICATE_ROLE_MANAGER) : Map.of(),
                 agents.containsKey(name) ? name + "-manager" : name);
     }
 
     /** Passes the token in the environment, because other users of the host can see a command line. */
-    private Map<String, String> token(CertificateRole role) {
+    private Map<String, String> tokenEnvironment(CertificateRole role) {
         return Map.of("MURE_JOIN_TOKEN", reader().joinToken(role));
     }
 
@@ -227,12 +227,12 @@ public final class LocalCluster implements AutoCloseable {
      * their own clocks.
      */
     public void stepClocks(Duration offset) {
-        machines.stepClocks(offset);
+        nodeFactory.stepClocks(offset);
     }
 
     /** Returns a manager's disk. Requires managers with small disks. */
     public SmallDisk disk(ManagerNode manager) {
-        return machines.disk(manager.name());
+        return nodeFactory.disk(manager.name());
     }
 
     /** Returns a manager's clock. Requires nodes with their own clocks. */
@@ -243,36 +243,36 @@ public final class LocalCluster implements AutoCloseable {
     /** Returns any node's clock. Requires nodes with their own clocks. */
     public SteppedClock clock(String node) {
         requireNode(node);
-        return machines.clock(node);
+        return nodeFactory.clock(node);
     }
 
     /** Partitions the network between two groups of nodes, given by name. */
-    public void cut(Collection<String> these, Collection<String> those) {
-        Stream.concat(these.stream(), those.stream()).forEach(this::requireNode);
-        if (!Collections.disjoint(these, those)) {
-            throw new IllegalArgumentException("no node can be on both sides of a cut: " + these + " from " + those);
+    public void cut(Collection<String> sideA, Collection<String> sideB) {
+        Stream.concat(sideA.stream(), sideB.stream()).forEach(this::requireNode);
+        if (!Collections.disjoint(sideA, sideB)) {
+            throw new IllegalArgumentException("no node can be on both sides of a cut: " + sideA + " from " + sideB);
         }
-        these.forEach(one -> those.forEach(other -> network.separate(one, other)));
+        sideA.forEach(node -> sideB.forEach(other -> network.separate(node, other)));
     }
 
     /** Partitions a manager's node from all other nodes. */
     public void cut(ManagerNode manager) {
-        cut(List.of(manager.name()), names().stream().filter(name -> !name.equals(manager.name())).toList());
+        cut(List.of(manager.name()), nodeNames().stream().filter(name -> !name.equals(manager.name())).toList());
     }
 
     /** Heals all partitions, frees the disks and resets the clocks. For processes, use {@link #restore}. */
     public void heal() {
         network.heal();
-        machines.mend();
+        nodeFactory.clearFaults();
     }
 
-    private List<String> names() {
+    private List<String> nodeNames() {
         return processes().stream().map(MureProcess::name).distinct().toList();
     }
 
     private void requireNode(String name) {
-        if (!names().contains(name)) {
-            throw unknown("node", name, names());
+        if (!nodeNames().contains(name)) {
+            throw unknown("node", name, nodeNames());
         }
     }
 
@@ -287,12 +287,12 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private MureProcess addAgent(String name) {
-        String all = managers.values().stream().map(ManagerNode::address).collect(Collectors.joining(","));
-        return addAgent(name, List.of("--join", all), token(CertificateRole.CERTIFICATE_ROLE_WORKER));
+        String addresses = managers.values().stream().map(ManagerNode::address).collect(Collectors.joining(","));
+        return addAgent(name, List.of("--join", addresses), tokenEnvironment(CertificateRole.CERTIFICATE_ROLE_WORKER));
     }
 
-    private MureProcess addAgent(String name, List<String> flags, Map<String, String> variables) {
-        MureProcess agent = machines.agent(name, flags, variables);
+    private MureProcess addAgent(String name, List<String> flags, Map<String, String> environment) {
+        MureProcess agent = nodeFactory.createAgent(name, flags, environment);
         agents.put(name, agent);
         return agent;
     }
@@ -426,7 +426,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Waits until a running manager is the leader, and returns it. */
     public ManagerNode awaitLeader() {
-        return Polling.untilPresent("a leader", START_LIMIT, this::livingLeader);
+        return Polling.untilPresent("a leader", START_TIMEOUT, this::runningLeader);
     }
 
     /** Same as {@link #awaitLeader}; reads better where no election is expected. */
@@ -434,7 +434,7 @@ public final class LocalCluster implements AutoCloseable {
         return awaitLeader();
     }
 
-    private Optional<ManagerNode> livingLeader() {
+    private Optional<ManagerNode> runningLeader() {
         // Otherwise the exit of the only manager would be reported as a timeout.
         if (managers.values().stream().noneMatch(manager -> manager.process().isAlive())) {
             throw new LabFailure("no manager runs");
@@ -454,11 +454,11 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Waits until every manager is reachable and has applied what the leader has, and every agent is ready. */
     public void awaitComplete() {
-        Polling.untilNone(START_LIMIT, this::missing);
+        Polling.untilNone(START_TIMEOUT, this::firstUnmetCondition);
     }
 
-    private Optional<String> missing() {
-        return Completeness.missing(reader(), managers(), agents.keySet());
+    private Optional<String> firstUnmetCondition() {
+        return ClusterReadiness.firstUnmetCondition(reader(), managers(), agents.keySet());
     }
 
     /**
@@ -497,7 +497,7 @@ public final class LocalCluster implements AutoCloseable {
     public void terminate() {
         processes().stream().filter(MureProcess::isAlive)
                 .forEach(process -> ProcessSignals.send("TERM", process.pid()));
-        Polling.until("managers and agents to end", SHUTDOWN_LIMIT,
+        Polling.until("managers and agents to end", SHUTDOWN_TIMEOUT,
                 () -> processes().stream().noneMatch(MureProcess::isAlive));
     }
 

@@ -50,7 +50,7 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
     }
 
     /** True once the manager has created its socket. Only meaningful during the first start. */
-    boolean listens() {
+    boolean isListening() {
         return Files.exists(socket());
     }
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** Runs the command line client as a user would. */
 public final class MureCli {
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Distribution distribution;
     private final Map<String, String> environment;
@@ -49,9 +49,9 @@ public final class MureCli {
 
     /** Returns a copy with one more environment variable. */
     public MureCli with(String variable, String value) {
-        Map<String, String> more = new HashMap<>(environment);
-        more.put(variable, value);
-        return new MureCli(distribution, more, input, wrapper);
+        Map<String, String> extended = new HashMap<>(environment);
+        extended.put(variable, value);
+        return new MureCli(distribution, extended, input, wrapper);
     }
 
     /** Returns a copy that pipes the string to the command's standard input. */
@@ -60,13 +60,13 @@ public final class MureCli {
     }
 
     /** Returns a copy that prefixes each command line with a wrapper command, for example to run it as another user. */
-    public MureCli behind(List<String> words) {
-        return new MureCli(distribution, environment, input, words);
+    public MureCli behind(List<String> wrapperCommand) {
+        return new MureCli(distribution, environment, input, wrapperCommand);
     }
 
     /** Runs a command and waits until it exits. */
     public CliResult run(String... arguments) {
-        return start(arguments).await(LIMIT);
+        return start(arguments).await(TIMEOUT);
     }
 
     /**
@@ -77,12 +77,12 @@ public final class MureCli {
         List<String> command = new ArrayList<>(List.of("sh", "-c",
                 "{ \"$@\"; echo \"exit code $?\" >&2; } | head -n 1", "sh", distribution.launcher().toString()));
         command.addAll(List.of(arguments));
-        return start(command, List.of(arguments)).await(LIMIT);
+        return start(command, List.of(arguments)).await(TIMEOUT);
     }
 
     /** Runs a line in a shell that has {@code mure} on its path, like a user who copies the line from a message. */
     public CliResult type(String line) {
-        return startTyping(line).await(LIMIT);
+        return startTyping(line).await(TIMEOUT);
     }
 
     /** Like {@link #type}, but does not wait for the command to exit. */
@@ -107,7 +107,7 @@ public final class MureCli {
             builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
         }
         builder.environment().putAll(environment);
-        long started = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
             Process process = builder.start();
             if (!input.isEmpty()) {
@@ -115,7 +115,7 @@ public final class MureCli {
                     in.write(input);
                 }
             }
-            return new RunningCli(arguments, process, started);
+            return new RunningCli(arguments, process, startNanos);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

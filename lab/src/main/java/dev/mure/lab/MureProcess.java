@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MureProcess {
 
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
 
     private final String name;
     private final List<String> command;
     private final Map<String, String> environment;
-    private final Path log;
+    private final Path logFile;
     private final Starter starter;
     private volatile @Nullable Process process;
 
@@ -32,11 +32,11 @@ public final class MureProcess {
         Process start(ProcessBuilder builder) throws IOException;
     }
 
-    MureProcess(String name, List<String> command, Map<String, String> environment, Path log, Starter starter) {
+    MureProcess(String name, List<String> command, Map<String, String> environment, Path logFile, Starter starter) {
         this.name = name;
         this.command = List.copyOf(command);
         this.environment = Map.copyOf(environment);
-        this.log = log;
+        this.logFile = logFile;
         this.starter = starter;
     }
 
@@ -62,7 +62,7 @@ public final class MureProcess {
     public void start() {
         requireDead();
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()));
         builder.environment().putAll(environment);
         try {
             process = starter.start(builder);
@@ -88,7 +88,7 @@ public final class MureProcess {
     public void kill() {
         if (process != null) {
             process.destroyForcibly();
-            awaitEnd();
+            awaitTermination();
         }
     }
 
@@ -96,7 +96,7 @@ public final class MureProcess {
     public void terminate() {
         if (process != null) {
             process.destroy();
-            awaitEnd();
+            awaitTermination();
         }
     }
 
@@ -105,7 +105,7 @@ public final class MureProcess {
         if (process == null) {
             throw new IllegalStateException(name + " was never started");
         }
-        awaitEnd();
+        awaitTermination();
         return process.exitValue();
     }
 
@@ -140,7 +140,7 @@ public final class MureProcess {
     /** Returns the standard output and standard error of all runs. */
     public String log() {
         try {
-            return Files.exists(log) ? Files.readString(log) : "";
+            return Files.exists(logFile) ? Files.readString(logFile) : "";
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -148,17 +148,17 @@ public final class MureProcess {
 
     /** Returns the name of the log file. The manager and the agent of one node have separate files. */
     String logName() {
-        return log.getFileName().toString();
+        return logFile.getFileName().toString();
     }
 
-    private void awaitEnd() {
+    private void awaitTermination() {
         if (process == null) {
             return;
         }
         try {
-            if (!process.waitFor(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure(name + " did not end within " + STOP_LIMIT.toSeconds() + " s");
+                throw new LabFailure(name + " did not end within " + STOP_TIMEOUT.toSeconds() + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

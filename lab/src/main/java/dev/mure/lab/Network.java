@@ -53,11 +53,11 @@ public interface Network extends AutoCloseable {
     /** Puts all nodes on this host's loopback interface. */
     record Loopback() implements Network {
 
-        private static final Host HERE = new Host("127.0.0.1", List.of());
+        private static final Host LOCALHOST = new Host("127.0.0.1", List.of());
 
         @Override
         public Host host(String node) {
-            return HERE;
+            return LOCALHOST;
         }
 
         @Override

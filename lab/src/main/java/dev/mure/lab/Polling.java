@@ -8,30 +8,30 @@ import java.util.function.Supplier;
 /** Waits for conditions that can only be observed by polling. */
 public final class Polling {
 
-    private static final long PAUSE_MILLIS = 50;
+    private static final long POLL_INTERVAL_MILLIS = 50;
 
     private Polling() {}
 
     /** Waits until the condition is true. */
-    public static void until(String what, Duration limit, BooleanSupplier condition) {
-        untilNone(limit, () -> condition.getAsBoolean() ? Optional.empty() : Optional.of(what));
+    public static void until(String description, Duration timeout, BooleanSupplier condition) {
+        untilNone(timeout, () -> condition.getAsBoolean() ? Optional.empty() : Optional.of(description));
     }
 
     /** Waits until the probe returns a value, and returns that value. */
-    public static <T> T untilPresent(String what, Duration limit, Supplier<Optional<T>> look) {
-        long begun = System.nanoTime();
-        Optional<T> found = look.get();
-        for (; found.isEmpty(); found = look.get()) {
-            pause(what, begun, limit);
+    public static <T> T untilPresent(String description, Duration timeout, Supplier<Optional<T>> probe) {
+        long startNanos = System.nanoTime();
+        Optional<T> result = probe.get();
+        for (; result.isEmpty(); result = probe.get()) {
+            sleepOrTimeOut(description, startNanos, timeout);
         }
-        return found.get();
+        return result.get();
     }
 
     /** Waits until the probe no longer reports an unmet condition. */
-    static void untilNone(Duration limit, Supplier<Optional<String>> look) {
-        long begun = System.nanoTime();
-        for (Optional<String> missing = look.get(); missing.isPresent(); missing = look.get()) {
-            pause(missing.get(), begun, limit);
+    static void untilNone(Duration timeout, Supplier<Optional<String>> probe) {
+        long startNanos = System.nanoTime();
+        for (Optional<String> unmet = probe.get(); unmet.isPresent(); unmet = probe.get()) {
+            sleepOrTimeOut(unmet.get(), startNanos, timeout);
         }
     }
 
@@ -39,15 +39,15 @@ public final class Polling {
      * Sleeps between two polls; fails if the timeout has elapsed since {@code startNanos}, a {@link System#nanoTime}
      * value.
      */
-    static void pause(String what, long begun, Duration limit) {
-        if (System.nanoTime() - begun > limit.toNanos()) {
-            throw new LabFailure("waited " + limit.toSeconds() + " seconds for " + what);
+    static void sleepOrTimeOut(String description, long startNanos, Duration timeout) {
+        if (System.nanoTime() - startNanos > timeout.toNanos()) {
+            throw new LabFailure("waited " + timeout.toSeconds() + " seconds for " + description);
         }
         try {
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(POLL_INTERVAL_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while waiting for " + what, e);
+            throw new IllegalStateException("interrupted while waiting for " + description, e);
         }
     }
 }

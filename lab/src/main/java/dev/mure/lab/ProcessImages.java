@@ -26,39 +26,39 @@ import java.util.regex.Pattern;
  */
 public final class ProcessImages {
 
-    private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9._-]*:\\w[\\w.-]*");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9._-]*:\\w[\\w.-]*");
 
-    private static final String BAD = "if ! [ -e \"$STEERING/repaired\" ]; then echo 'bad configuration'; exit 1; fi; ";
-    private static final String SERVE = "trap 'kill $!; exit 0' TERM INT; sleep 100000 & wait";
+    private static final String FAIL_UNTIL_REPAIRED = "if ! [ -e \"$STEERING/repaired\" ]; then echo 'bad configuration'; exit 1; fi; ";
+    private static final String RUN_UNTIL_STOPPED = "trap 'kill $!; exit 0' TERM INT; sleep 100000 & wait";
 
     /** On SIGTERM, writes {@code stopping.TASK} and exits as soon as the file {@code hold} is absent. */
-    private static final String STEERED = """
+    private static final String HOLD_ON_STOP = """
             cd "$STEERING" || exit 99
             trap ': >"stopping.$MURE_TASK_ID"; while [ -e hold ]; do sleep 0.05; done; kill $!; exit 0' TERM
             sleep 100000 & wait
             """;
     /** Waits for the file {@code end.TASK}, and exits with the code in it. */
-    private static final String ENDING = """
+    private static final String EXIT_ON_REQUEST = """
             until read -r code 2>/dev/null <"$STEERING/end.$MURE_TASK_ID"; do sleep 0.05; done
             exit "$code"
             """;
 
     private final Path directory;
 
-    ProcessImages(Path directory, Path steering) {
+    ProcessImages(Path directory, Path controlDirectory) {
         this.directory = directory;
         for (int version = 1; version <= 3; version++) {
-            add("web:" + version, web(version));
+            add("web:" + version, webScript(version));
         }
-        add("web:4", "read -r password <$CREDENTIALS_DIRECTORY/password; echo The password is $password; " + web(4));
+        add("web:4", "read -r password <$CREDENTIALS_DIRECTORY/password; echo The password is $password; " + webScript(4));
         add("web:broken", "echo 'web is broken' >&2; exit 1");
-        String steered = "STEERING=" + steering;
-        add("redis:3.0.6", SERVE);
-        add("redis:3.0.7", SERVE);
-        add("redis:bad", BAD + SERVE, steered);
-        add("steered:1", STEERED, steered);
-        add("steered:2", STEERED, steered);
-        add("ending:1", ENDING, steered);
+        String controlVariable = "STEERING=" + controlDirectory;
+        add("redis:3.0.6", RUN_UNTIL_STOPPED);
+        add("redis:3.0.7", RUN_UNTIL_STOPPED);
+        add("redis:bad", FAIL_UNTIL_REPAIRED + RUN_UNTIL_STOPPED, controlVariable);
+        add("steered:1", HOLD_ON_STOP, controlVariable);
+        add("steered:2", HOLD_ON_STOP, controlVariable);
+        add("ending:1", EXIT_ON_REQUEST, controlVariable);
     }
 
     /**
@@ -69,7 +69,7 @@ public final class ProcessImages {
      * @param environment entries of the form {@code NAME=VALUE}
      */
     public void add(String name, String script, String... environment) {
-        if (!NAME.matcher(name).matches()) {
+        if (!NAME_PATTERN.matcher(name).matches()) {
             throw new IllegalArgumentException("image \"" + name + "\": expected NAME:TAG, such as shop:1");
         }
         try {
@@ -89,14 +89,14 @@ public final class ProcessImages {
      * Returns the web server's script. It uses this program's JVM and jar, because nothing else is certain to exist on
      * the host.
      */
-    private static String web(int version) {
-        Path jar = Path.of(URI.create(Web.class.getProtectionDomain().getCodeSource().getLocation().toString()));
-        return "exec " + quoted(Path.of(System.getProperty("java.home"), "bin", "java"))
-                + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx32m -cp " + quoted(jar) + " "
-                + Web.class.getName() + " 'web " + version + "'";
+    private static String webScript(int version) {
+        Path jar = Path.of(URI.create(DemoWebServer.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+        return "exec " + shellQuote(Path.of(System.getProperty("java.home"), "bin", "java"))
+                + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx32m -cp " + shellQuote(jar) + " "
+                + DemoWebServer.class.getName() + " 'web " + version + "'";
     }
 
-    private static String quoted(Path path) {
+    private static String shellQuote(Path path) {
         return "'" + path.toString().replace("'", "'\\''") + "'";
     }
 }

@@ -32,12 +32,12 @@ public final class RelayNetwork implements Network {
     /** Linux routes all of 127.0.0.0/8 to the loopback interface. */
     private static final String SUBNET = "127.77.0.";
     private static final int BUFFER_BYTES = 16 << 10;
-    private static final int CONNECT_MILLIS = 60_000;
-    private static final String WITH_HOSTS =
+    private static final int CONNECT_TIMEOUT_MILLIS = 60_000;
+    private static final String USE_HOSTS_FILE_SCRIPT =
             "export MURE_JAVA_OPTS=\"$MURE_JAVA_OPTS -Djdk.net.hosts.file=$0\"; exec \"$@\"";
 
     private record Direction(String from, String to) {
-        Direction back() {
+        Direction reversed() {
             return new Direction(to, from);
         }
     }
@@ -45,7 +45,7 @@ public final class RelayNetwork implements Network {
     private final Path directory;
     private final List<String> nodes = new ArrayList<>();
     private final Map<Integer, String> nodesByPort = new HashMap<>();
-    private final Set<Direction> cut = new HashSet<>();
+    private final Set<Direction> blocked = new HashSet<>();
     private final Set<Closeable> sockets = new HashSet<>();
     private boolean closed;
 
@@ -63,7 +63,7 @@ public final class RelayNetwork implements Network {
             nodes.forEach(this::writeHosts);
             nodesByPort.forEach((port, to) -> listen(new Direction(node, to), port));
         }
-        return new Host(name(node), List.of("sh", "-c", WITH_HOSTS, directory.resolve(node).toString()));
+        return new Host(hostName(node), List.of("sh", "-c", USE_HOSTS_FILE_SCRIPT, directory.resolve(node).toString()));
     }
 
     @Override
@@ -73,7 +73,7 @@ public final class RelayNetwork implements Network {
         }
     }
 
-    private static String name(String node) {
+    private static String hostName(String node) {
         return node + ".localhost";
     }
 
@@ -86,7 +86,7 @@ public final class RelayNetwork implements Network {
         try {
             StringBuilder hosts = new StringBuilder();
             for (String other : nodes) {
-                hosts.append((other.equals(node) ? LOOPBACK : relayAddress(node)) + " " + name(other) + "\n");
+                hosts.append((other.equals(node) ? LOOPBACK : relayAddress(node)) + " " + hostName(other) + "\n");
             }
             hosts.append(
                     LOOPBACK + " localhost " + Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).get(0) + "\n");
@@ -100,21 +100,21 @@ public final class RelayNetwork implements Network {
 
     private void listen(Direction direction, int port) {
         try {
-            ServerSocket door = own(new ServerSocket());
-            door.bind(new InetSocketAddress(relayAddress(direction.from), port));
-            Daemons.start("mure-relay", () -> accept(door, direction));
+            ServerSocket listener = track(new ServerSocket());
+            listener.bind(new InetSocketAddress(relayAddress(direction.from), port));
+            DaemonThreads.start("mure-relay", () -> accept(listener, direction));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** During a partition, further connections wait in the kernel's bounded accept queue. */
-    private void accept(ServerSocket door, Direction direction) {
-        try (door) {
+    private void accept(ServerSocket listener, Direction direction) {
+        try (listener) {
             while (true) {
-                Socket caller = own(door.accept());
+                Socket client = track(listener.accept());
                 awaitOpen(direction);
-                connect(caller, own(new Socket(Proxy.NO_PROXY)), door.getLocalPort(), direction);
+                connect(client, track(new Socket(Proxy.NO_PROXY)), listener.getLocalPort(), direction);
             }
         } catch (IOException e) {
             // The network was closed.
@@ -122,18 +122,18 @@ public final class RelayNetwork implements Network {
     }
 
     @SuppressWarnings("AddressSelection") // Exactly this address, even if the JVM prefers IPv6.
-    private void connect(Socket caller, Socket called, int port, Direction direction) {
+    private void connect(Socket client, Socket upstream, int port, Direction direction) {
         try {
-            called.connect(new InetSocketAddress(LOOPBACK, port), CONNECT_MILLIS);
-            Daemons.start("mure-relay", () -> pass(caller, called, direction));
-            Daemons.start("mure-relay", () -> pass(called, caller, direction.back()));
+            upstream.connect(new InetSocketAddress(LOOPBACK, port), CONNECT_TIMEOUT_MILLIS);
+            DaemonThreads.start("mure-relay", () -> relay(client, upstream, direction));
+            DaemonThreads.start("mure-relay", () -> relay(upstream, client, direction.reversed()));
         } catch (IOException e) {
-            release(caller);
-            release(called);
+            release(client);
+            release(upstream);
         }
     }
 
-    private void pass(Socket from, Socket to, Direction direction) {
+    private void relay(Socket from, Socket to, Direction direction) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             to.setTcpNoDelay(true);
@@ -152,7 +152,7 @@ public final class RelayNetwork implements Network {
 
     private synchronized void awaitOpen(Direction direction) {
         try {
-            while (cut.contains(direction)) {
+            while (blocked.contains(direction)) {
                 wait();
             }
         } catch (InterruptedException e) {
@@ -160,7 +160,7 @@ public final class RelayNetwork implements Network {
         }
     }
 
-    private synchronized <T extends Closeable> T own(T socket) {
+    private synchronized <T extends Closeable> T track(T socket) {
         sockets.add(socket);
         if (closed) {
             release(socket);
@@ -179,12 +179,12 @@ public final class RelayNetwork implements Network {
 
     @Override
     public synchronized void cut(String from, String to) {
-        cut.add(new Direction(from, to));
+        blocked.add(new Direction(from, to));
     }
 
     @Override
     public synchronized void heal() {
-        cut.clear();
+        blocked.clear();
         notifyAll();
     }
 

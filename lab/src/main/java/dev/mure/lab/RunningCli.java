@@ -14,36 +14,36 @@ import java.util.concurrent.TimeUnit;
 /** A CLI command that runs concurrently with the test. */
 public final class RunningCli {
 
-    private static final Executor READERS = task -> Daemons.start("mure-output", task);
+    private static final Executor READERS = task -> DaemonThreads.start("mure-output", task);
 
     private final List<String> arguments;
     private final Process process;
-    private final ByteArrayOutputStream written = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream outBuffer = new ByteArrayOutputStream();
     private final CompletableFuture<String> out;
     private final CompletableFuture<String> err;
-    private final CompletableFuture<Long> end;
-    private final long started;
+    private final CompletableFuture<Long> endNanos;
+    private final long startNanos;
 
-    RunningCli(List<String> arguments, Process process, long started) {
+    RunningCli(List<String> arguments, Process process, long startNanos) {
         this.arguments = arguments;
         this.process = process;
-        this.started = started;
-        this.out = CompletableFuture.supplyAsync(() -> read(process.getInputStream(), written), READERS);
+        this.startNanos = startNanos;
+        this.out = CompletableFuture.supplyAsync(() -> read(process.getInputStream(), outBuffer), READERS);
         this.err = CompletableFuture.supplyAsync(() -> read(process.getErrorStream(), new ByteArrayOutputStream()),
                 READERS);
-        this.end = process.onExit().thenApply(ended -> System.nanoTime());
+        this.endNanos = process.onExit().thenApply(exited -> System.nanoTime());
     }
 
     /** Waits until the command exits. After the timeout, kills the command and fails. */
-    public CliResult await(Duration limit) {
+    public CliResult await(Duration timeout) {
         try {
-            if (!process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
                 throw new LabFailure("mure " + String.join(" ", arguments) + " did not end within "
-                        + limit.toSeconds() + " s; it wrote: " + out.join() + err.join());
+                        + timeout.toSeconds() + " s; it wrote: " + out.join() + err.join());
             }
             return new CliResult(arguments, process.exitValue(), out.join(), err.join(),
-                    Duration.ofNanos(end.join() - started));
+                    Duration.ofNanos(endNanos.join() - startNanos));
         } catch (InterruptedException e) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
@@ -63,7 +63,7 @@ public final class RunningCli {
 
     /** Returns the standard output so far. */
     public String written() {
-        return written.toString(StandardCharsets.UTF_8);
+        return outBuffer.toString(StandardCharsets.UTF_8);
     }
 
     /** True if the command is still running. */
@@ -71,10 +71,10 @@ public final class RunningCli {
         return process.isAlive();
     }
 
-    private static String read(InputStream in, ByteArrayOutputStream into) {
+    private static String read(InputStream in, ByteArrayOutputStream buffer) {
         try (in) {
-            in.transferTo(into);
-            return into.toString(StandardCharsets.UTF_8);
+            in.transferTo(buffer);
+            return buffer.toString(StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -10,8 +10,8 @@ import java.util.List;
 /** A small tmpfs that a test can fill. Requires root. */
 public final class SmallDisk {
 
-    private static final int BYTES = 128 << 20;
-    private static final int BLOCK = 4096;
+    private static final int SIZE_BYTES = 128 << 20;
+    private static final int BLOCK_BYTES = 4096;
 
     private final Path directory;
 
@@ -31,15 +31,15 @@ public final class SmallDisk {
 
     /** Mounts a disk on the directory. It is unmounted when the enclosing {@link ClusterFolder} is closed. */
     static SmallDisk mount(Path directory) {
-        SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + BYTES, "tmpfs", directory.toString()));
+        SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + SIZE_BYTES, "tmpfs", directory.toString()));
         return new SmallDisk(directory);
     }
 
     /** Uses up all free space. */
     public void fill() {
         try (OutputStream out = Files.newOutputStream(ballast())) {
-            byte[] block = new byte[BLOCK];
-            for (int written = 0; written < BYTES; written += BLOCK) {
+            byte[] block = new byte[BLOCK_BYTES];
+            for (int written = 0; written < SIZE_BYTES; written += BLOCK_BYTES) {
                 out.write(block);
             }
         } catch (IOException e) {

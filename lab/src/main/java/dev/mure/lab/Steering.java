@@ -12,7 +12,7 @@ import java.util.TreeSet;
  */
 public final class Steering {
 
-    private static final String STOPPING = "stopping.";
+    private static final String STOPPING_PREFIX = "stopping.";
 
     private final Path directory;
 
@@ -23,9 +23,9 @@ public final class Steering {
     /** Makes a task of {@code ending:1} exit by itself. */
     public void end(String taskId, int exitCode) {
         try {
-            Path unfinished = directory.resolve("new");
-            Files.writeString(unfinished, exitCode + "\n");
-            Files.move(unfinished, directory.resolve("end." + taskId));
+            Path temporary = directory.resolve("new");
+            Files.writeString(temporary, exitCode + "\n");
+            Files.move(temporary, directory.resolve("end." + taskId));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -33,12 +33,12 @@ public final class Steering {
 
     /** Makes {@code redis:bad} behave like the other {@code redis} images from now on. */
     public void repairBadImage() {
-        write("repaired");
+        touch("repaired");
     }
 
     /** Prevents tasks that are asked to stop from exiting until {@link #release}. */
     public void holdStopping() {
-        write("hold");
+        touch("hold");
     }
 
     /** Undoes {@link #holdStopping}. */
@@ -58,15 +58,15 @@ public final class Steering {
     /** Returns the ids of all tasks that have been asked to stop. */
     public SortedSet<String> toldToStop() {
         SortedSet<String> ids = new TreeSet<>();
-        try (var entries = Files.newDirectoryStream(directory, STOPPING + "*")) {
-            entries.forEach(entry -> ids.add(entry.getFileName().toString().substring(STOPPING.length())));
+        try (var entries = Files.newDirectoryStream(directory, STOPPING_PREFIX + "*")) {
+            entries.forEach(entry -> ids.add(entry.getFileName().toString().substring(STOPPING_PREFIX.length())));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         return ids;
     }
 
-    private void write(String name) {
+    private void touch(String name) {
         try {
             Files.writeString(directory.resolve(name), "");
         } catch (IOException e) {

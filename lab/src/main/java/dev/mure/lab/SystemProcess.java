@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 public record SystemProcess(long pid, String environment, String commandLine, boolean leadsGroup) {
 
-    private static final int MOST_LOOKS = 1_000;
+    private static final int MAX_READ_ATTEMPTS = 1_000;
 
     /** Returns all live processes. */
     public static List<SystemProcess> all() {
@@ -43,8 +43,8 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
      */
     private static String environment(Path process) {
         String environment = read(process.resolve("environ"));
-        for (int looks = 0; looks < MOST_LOOKS && environment.isEmpty()
-                && Files.exists(process.resolve("exe")); looks++) {
+        for (int attempts = 0; attempts < MAX_READ_ATTEMPTS && environment.isEmpty()
+                && Files.exists(process.resolve("exe")); attempts++) {
             Thread.onSpinWait();
             environment = read(process.resolve("environ"));
         }
@@ -83,9 +83,9 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
             if (name < 0) {
                 return Optional.empty();
             }
-            String[] words = text.substring(name + 2).split(" ", 4);
-            return Optional.of(new Stat(Long.parseLong(text.substring(0, text.indexOf(' '))), words[0].charAt(0),
-                    Long.parseLong(words[2])));
+            String[] fields = text.substring(name + 2).split(" ", 4);
+            return Optional.of(new Stat(Long.parseLong(text.substring(0, text.indexOf(' '))), fields[0].charAt(0),
+                    Long.parseLong(fields[2])));
         }
 
         /** False for zombie and dead processes. */

@@ -23,29 +23,29 @@ import java.util.Optional;
  * @param loopbackOnly true if the manager is unreachable from other hosts
  * @param cliCommand the {@code mure} invocation that connects to this manager
  */
-record JoinInstructions(String address, boolean alone, String client, String nodeId) {
+record JoinInstructions(String address, boolean loopbackOnly, String cliCommand, String nodeId) {
 
     /** The socket path of the packaged service. */
-    private static final Path SERVICE = Path.of("/run/mure/mure.sock");
+    private static final Path SERVICE_SOCKET = Path.of("/run/mure/mure.sock");
 
     static JoinInstructions of(ManagerOptions options, String nodeId) {
-        List<Path> usual = List.of(DataDirectory.defaultPath().resolve(ManagerSocket.NAME).toAbsolutePath(), SERVICE);
+        List<Path> defaultSockets = List.of(DataDirectory.defaultPath().resolve(ManagerSocket.NAME).toAbsolutePath(), SERVICE_SOCKET);
         Path socket = options.socketPath();
         return new JoinInstructions(options.grpcAddress(), options.isOnLoopback(),
-                usual.contains(socket) ? "mure" : "mure --host unix://" + socket, nodeId);
+                defaultSockets.contains(socket) ? "mure" : "mure --host unix://" + socket, nodeId);
     }
 
     void print(StateFeed feed, PrintStream out) {
         boolean terminal = Optional.ofNullable(System.console()).filter(console -> console.isTerminal()).isPresent();
         Optional<ClusterTrust> trust = feed.current().cluster().map(cluster -> cluster.getTrust());
-        out.print(text(terminal ? trust : Optional.empty()));
+        out.print(joinText(terminal ? trust : Optional.empty()));
         EncryptionKeys.unlockKeyOf(feed.current())
-                .ifPresent(key -> out.print(unlocking(terminal ? Optional.of(key) : Optional.empty())));
+                .ifPresent(key -> out.print(unlockText(terminal ? Optional.of(key) : Optional.empty())));
         out.flush();
     }
 
     /** Returns the unlock instructions, including the key if it may be shown. */
-    String unlocking(Optional<UnlockKey> key) {
+    String unlockText(Optional<UnlockKey> key) {
         return key.isPresent()
                 ? """
                         To unlock a swarm manager after it restarts, run the `mure swarm unlock`
@@ -56,28 +56,28 @@ record JoinInstructions(String address, boolean alone, String client, String nod
                         Remember to store this key in a password manager, since without it you
                         will not be able to restart the manager.
 
-                        """.formatted(key.get().text())
+                        """.formatted(key.get().format())
                 : """
                         To unlock a swarm manager after it restarts, run the `mure swarm unlock`
                         command and provide the key that `%s swarm unlock-key` prints now.
 
-                        """.formatted(client);
+                        """.formatted(cliCommand);
     }
 
     /** Returns the join instructions, including the tokens if they may be shown. */
-    String text(Optional<ClusterTrust> trust) {
-        String begun = "Swarm initialized: current node (%s) is now a manager.\n\n".formatted(nodeId);
-        String reach = alone
+    String joinText(Optional<ClusterTrust> trust) {
+        String headline = "Swarm initialized: current node (%s) is now a manager.\n\n".formatted(nodeId);
+        String loopbackNote = loopbackOnly
                 ? "It is on loopback, so only processes of this machine can join.\n\n"
                 : "";
-        return begun + reach + trust.map(this::commands).orElseGet(() -> """
+        return headline + loopbackNote + trust.map(this::joinCommands).orElseGet(() -> """
                 To add a worker to this swarm, run '%1$s swarm join-token worker' here,
                 and what that prints on the other machine. For a manager: '%1$s swarm join-token manager'.
 
-                """.formatted(client));
+                """.formatted(cliCommand));
     }
 
-    private String commands(ClusterTrust trust) {
+    private String joinCommands(ClusterTrust trust) {
         return """
                 To add a worker to this swarm, run the following command:
 

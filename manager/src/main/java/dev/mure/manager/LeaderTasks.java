@@ -40,26 +40,26 @@ final class LeaderTasks implements LeadershipListener {
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTasks.class);
 
-    private static final Duration FIRST_DECISION = Duration.ofSeconds(10);
-    private static final Duration WATCH_PERIOD = Duration.ofMillis(500);
-    private static final Duration SETTLEMENT_PERIOD = Duration.ofSeconds(2);
+    private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration MANAGER_CHECK_INTERVAL = Duration.ofMillis(500);
+    private static final Duration DATA_KEY_CHECK_INTERVAL = Duration.ofSeconds(2);
     /** Short, because an update waits for each of its held stops. Most polls find none. */
-    private static final Duration RELEASE_PERIOD = Duration.ofMillis(50);
-    private static final Duration STACK_PERIOD = Duration.ofMillis(100);
+    private static final Duration STOP_RELEASE_INTERVAL = Duration.ofMillis(50);
+    private static final Duration STACK_RECONCILE_INTERVAL = Duration.ofMillis(100);
     /** A manager that has been unresponsive for this long is not serving its agents either. */
-    private static final Duration SILENCE = Duration.ofSeconds(2);
+    private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(2);
 
     private final RaftMember member;
     private final TermDecisions leadership;
     private final PlanningRound planning;
     private final NewCluster newCluster;
     private final IdSource ids;
-    private final UnaryOperator<BatchLog> watched;
+    private final UnaryOperator<BatchLog> logDecorator;
     private final DataKeys keys;
-    private final LeaderChangeSignal news;
-    private final RouteAcks routes;
+    private final LeaderChangeSignal leaderChanges;
+    private final RouteAcks routeAcks;
     /** The tasks of the open term. */
-    private List<LeaderTask> duties = List.of();
+    private List<LeaderTask> tasks = List.of();
 
     /**
      * Creates the leader tasks of a manager.
@@ -68,59 +68,59 @@ final class LeaderTasks implements LeadershipListener {
      * @param routeAcks the routes that nodes have acknowledged
      */
     LeaderTasks(RaftMember member, TermDecisions leadership, IdSource ids, NewCluster newCluster,
-            UnaryOperator<BatchLog> watched, DataKeys keys, LeaderChangeSignal news, RouteAcks routes) {
+            UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges, RouteAcks routeAcks) {
         this.member = member;
         this.leadership = leadership;
         this.newCluster = newCluster;
         this.ids = ids;
-        this.watched = watched;
+        this.logDecorator = logDecorator;
         this.keys = keys;
-        this.news = news;
-        this.routes = routes;
+        this.leaderChanges = leaderChanges;
+        this.routeAcks = routeAcks;
         this.planning = new PlanningRound(Planners.inOrder(ids));
     }
 
     @Override
-    public void termOpened(LeaderTerm term) {
+    public void onTermOpened(LeaderTerm term) {
         log.info("This manager leads, term {}", term.number());
-        leadership.begin(() -> new LeaderLoop(term.number(), watched.apply(term::submit), member.feed().current(),
+        leadership.startTerm(() -> new LeaderLoop(term.number(), logDecorator.apply(term::submit), member.feed().current(),
                 member.feed()::now, LeaderTasks::wallTime, planning, () -> term.close("the leader's loop ended")));
-        news.tell();
-        Thread.ofVirtual().name("first-decision-" + term.number()).start(this::makeCluster);
-        duties = List.of(
-                new LostManagerDetector(term.number(), leadership, () -> member.reachableVoters(SILENCE), WATCH_PERIOD),
+        leaderChanges.signal();
+        Thread.ofVirtual().name("first-decision-" + term.number()).start(this::bootstrapCluster);
+        tasks = List.of(
+                new LostManagerDetector(term.number(), leadership, () -> member.reachableVoters(UNRESPONSIVE_AFTER), MANAGER_CHECK_INTERVAL),
                 new DataKeyConfirmation(term.number(), leadership, member.feed()::current, member.feed()::logIndex,
-                        member::allHave, SETTLEMENT_PERIOD),
+                        member::isCommittedByAll, DATA_KEY_CHECK_INTERVAL),
                 new RootRetirement(term.number(), leadership, member.feed()::current,
-                        () -> member.reachableVoters(SILENCE), WATCH_PERIOD),
-                new StopReleaser(term.number(), leadership, member.feed()::current, member.feed()::now, routes,
-                        RELEASE_PERIOD, member.feed()::awaitAfter),
+                        () -> member.reachableVoters(UNRESPONSIVE_AFTER), MANAGER_CHECK_INTERVAL),
+                new StopReleaser(term.number(), leadership, member.feed()::current, member.feed()::now, routeAcks,
+                        STOP_RELEASE_INTERVAL, member.feed()::awaitNewerThan),
                 new StackController(term.number(), leadership, member.feed()::current, member.feed()::now, ids,
-                        STACK_PERIOD, member.feed()::awaitAfter));
-        duties.forEach(LeaderTask::start);
+                        STACK_RECONCILE_INTERVAL, member.feed()::awaitNewerThan));
+        tasks.forEach(LeaderTask::start);
     }
 
     @Override
-    public void termClosed(LeaderTerm term) {
+    public void onTermClosed(LeaderTerm term) {
         log.info("This manager no longer leads, term {} is over", term.number());
-        leadership.end();
-        duties.forEach(LeaderTask::close);
-        duties = List.of();
-        news.tell();
+        leadership.endTerm();
+        tasks.forEach(LeaderTask::close);
+        tasks = List.of();
+        leaderChanges.signal();
     }
 
     @Override
-    public void leaderFound() {
-        news.tell();
+    public void onLeaderFound() {
+        leaderChanges.signal();
     }
 
     /** Writes the initial objects of a new cluster, and records a forced recovery. A no-op for every later leader. */
-    private void makeCluster() {
+    private void bootstrapCluster() {
         try {
-            newCluster.complete(keys, leadership, FIRST_DECISION);
-            if (member.recovered()) {
-                leadership.commit(PostRecovery.note(member.peerId(), member.moved()), FIRST_DECISION);
-                member.recoveryNoted();
+            newCluster.completeBootstrap(keys, leadership, BOOTSTRAP_TIMEOUT);
+            if (member.isRecoveryPending()) {
+                leadership.commit(PostRecovery.decision(member.peerId(), member.hasMoved()), BOOTSTRAP_TIMEOUT);
+                member.clearRecoveryMarker();
                 log.warn("The cluster was made anew out of this manager");
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {

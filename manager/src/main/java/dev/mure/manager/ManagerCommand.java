@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
                     + " is TLS 1.3 with certificates of the cluster's own authority."})
 final class ManagerCommand implements Callable<Integer> {
 
-    static final int GRPC_PORT = 7370;
-    static final int RAFT_PORT = 7371;
+    static final int DEFAULT_GRPC_PORT = 7370;
+    static final int DEFAULT_RAFT_PORT = 7371;
 
     @Option(names = "--data-dir", paramLabel = "DIR",
             description = "Data directory of this node; an agent on the same directory is the same node (default: $MURE_DATA_DIR, else"
@@ -56,11 +56,11 @@ final class ManagerCommand implements Callable<Integer> {
     private Optional<String> listen = Optional.empty();
 
     @Option(names = "--grpc-port", paramLabel = "PORT",
-            description = "For agents, programs and managers (default: " + GRPC_PORT + ").")
+            description = "For agents, programs and managers (default: " + DEFAULT_GRPC_PORT + ").")
     private Optional<Integer> grpcPort = Optional.empty();
 
     @Option(names = "--raft-port", paramLabel = "PORT",
-            description = "For the replication among managers (default: " + RAFT_PORT + ").")
+            description = "For the replication among managers (default: " + DEFAULT_RAFT_PORT + ").")
     private Optional<Integer> raftPort = Optional.empty();
 
     @Option(names = "--http-port", paramLabel = "PORT",
@@ -128,18 +128,18 @@ final class ManagerCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Path directory = dataDir.orElseGet(DataDirectory::defaultPath);
-        LastStart last = LastStart.in(directory);
-        String node = name.or(last::name).orElseGet(HostName::ofThisMachine);
+        LastStart last = LastStart.read(directory);
+        String nodeName = name.or(last::name).orElseGet(HostName::local);
         // Must be set before the first logger is created, because the log pattern includes it.
-        System.setProperty("mure.node", node);
-        LastStart told = told(last.at(RaftIdentity.addressIn(directory).flatMap(NodeAddress::parse)));
+        System.setProperty("mure.node", nodeName);
+        LastStart merged = mergeWithLastStart(last.withRaftAddress(RaftIdentity.addressIn(directory).flatMap(NodeAddress::parse)));
         ManagerOptions options = new ManagerOptions(
                 directory,
-                node,
-                told.listen(),
-                told.advertise().isPresent() ? told.advertise().get() : ownAddress(directory),
-                told.grpcPort().orElse(GRPC_PORT),
-                told.raftPort().orElse(RAFT_PORT),
+                nodeName,
+                merged.listen(),
+                merged.advertise().isPresent() ? merged.advertise().get() : detectAddress(directory),
+                merged.grpcPort().orElse(DEFAULT_GRPC_PORT),
+                merged.raftPort().orElse(DEFAULT_RAFT_PORT),
                 httpPort,
                 certificateNames,
                 socket,
@@ -153,35 +153,35 @@ final class ManagerCommand implements Callable<Integer> {
                 autolock,
                 unlockKey());
         options.validate();
-        return new ManagerProcess(options, told).run();
+        return new ManagerProcess(options, merged).run();
     }
 
     /** Merges this command line's options with those of the last start, which serve as defaults. */
-    private LastStart told(LastStart last) throws UsageException {
-        Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
-        boolean moves = host.isPresent() && !host.equals(last.advertise());
-        if (moves) {
-            AdvertisedAddress.requireFound(host.get());
+    private LastStart mergeWithLastStart(LastStart last) throws UsageException {
+        Optional<String> host = AdvertisedAddress.parseHost("--advertise", advertise);
+        boolean addressChanged = host.isPresent() && !host.equals(last.advertise());
+        if (addressChanged) {
+            AdvertisedAddress.requireResolvable(host.get());
         }
         return new LastStart(name.or(last::name), host.or(last::advertise),
-                AdvertisedAddress.given("--listen", listen).or(() -> moves ? Optional.empty() : last.listen()),
+                AdvertisedAddress.parseHost("--listen", listen).or(() -> addressChanged ? Optional.empty() : last.listen()),
                 grpcPort.or(last::grpcPort), raftPort.or(last::raftPort));
     }
 
-    private String ownAddress(Path directory) throws UsageException, IOException {
+    private String detectAddress(Path directory) throws UsageException, IOException {
         if (init) {
-            return AdvertisedAddress.among(NetworkLink.ofThisMachine());
+            return AdvertisedAddress.fromLinks(NetworkLink.ofThisHost());
         }
         List<String> managers = new ArrayList<>(join);
         managers.addAll(new StandbyFile(directory).read().managers());
-        return AdvertisedAddress.towards(managers).orElse(AdvertisedAddress.LOOPBACK);
+        return AdvertisedAddress.fromRouteTo(managers).orElse(AdvertisedAddress.LOOPBACK);
     }
 
     private Optional<UnlockKey> unlockKey() throws UsageException {
         try {
             return UnlockKeyOption.find(unlockKeyFile, System.getenv());
         } catch (IllegalArgumentException e) {
-            throw new UsageException(Statuses.line(e));
+            throw new UsageException(Statuses.message(e));
         }
     }
 
@@ -189,7 +189,7 @@ final class ManagerCommand implements Callable<Integer> {
         try {
             return JoinTokenOption.find(token, tokenFile, System.getenv());
         } catch (IllegalArgumentException e) {
-            throw new UsageException(Statuses.line(e));
+            throw new UsageException(Statuses.message(e));
         }
     }
 }

@@ -23,15 +23,15 @@ import picocli.CommandLine.ParameterException;
 /** Entry point of {@code mure manager}. */
 public final class ManagerMain {
 
-    private static final int WRONG_USAGE = 125;
+    private static final int EXIT_USAGE = 125;
 
     private ManagerMain() {}
 
     /** Runs the manager until the process is asked to stop. */
     public static void main(String[] args) {
-        FatalErrors.endTheProcess();
-        logOneWay();
-        DeserializationFilter.everywhere();
+        FatalErrors.install();
+        bridgeJdkLogging();
+        DeserializationFilter.installGlobally();
         // The JDK has an optimized implementation of this curve, which the signatures also use.
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
         // A resumed TLS session would skip the certificate check, and so miss that a node was removed.
@@ -40,7 +40,7 @@ public final class ManagerMain {
     }
 
     /** Routes java.util.logging, which some libraries use, to SLF4J. */
-    private static void logOneWay() {
+    private static void bridgeJdkLogging() {
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
     }
@@ -53,7 +53,7 @@ public final class ManagerMain {
         command.addSubcommand(new RecoverCommand(System.out));
         command.addSubcommand(new RestoreCommand(System.out, PassphrasePrompt.ON_TERMINAL, InstantSource.system()));
         Stream.concat(Stream.of(command), command.getSubcommands().values().stream())
-                .forEach(line -> line.getCommandSpec().version("Mure " + MureVersion.OWN));
+                .forEach(line -> line.getCommandSpec().version("Mure " + MureVersion.CURRENT));
         command.getCommandSpec().usageMessage().exitCodeListHeading("%nExit codes:%n").exitCodeList(exitCodes());
         return command;
     }
@@ -63,42 +63,42 @@ public final class ManagerMain {
         codes.put("0", "It was stopped, or has left the swarm.");
         codes.put("1", "It could not start. Its last line says why.");
         for (FatalReason.Kind kind : FatalReason.Kind.values()) {
-            codes.put(Integer.toString(kind.exitCode()), kind.meaning());
+            codes.put(Integer.toString(kind.exitCode()), kind.description());
         }
-        codes.put(Integer.toString(WRONG_USAGE), "The command line is wrong.");
+        codes.put(Integer.toString(EXIT_USAGE), "The command line is wrong.");
         return codes;
     }
 
     static int execute(String... args) {
         CommandLine command = commandLine();
-        command.setParameterExceptionHandler((exception, parsed) -> wrongUsage(exception));
-        command.setExecutionExceptionHandler((exception, line, parsed) -> failure(exception));
+        command.setParameterExceptionHandler((exception, parsed) -> reportUsageError(exception));
+        command.setExecutionExceptionHandler((exception, line, parsed) -> reportFailure(exception));
         return command.execute(args);
     }
 
-    private static int wrongUsage(ParameterException exception) {
-        return say(exception.getMessage() + "; see 'mure manager --help'", WRONG_USAGE);
+    private static int reportUsageError(ParameterException exception) {
+        return printError(exception.getMessage() + "; see 'mure manager --help'", EXIT_USAGE);
     }
 
-    private static int failure(Exception exception) {
+    private static int reportFailure(Exception exception) {
         return switch (exception) {
-            case UsageException usage -> say(Statuses.line(usage), WRONG_USAGE);
-            case StartupException start -> say(Statuses.line(start), start.exitCode());
-            case RaftStartException start -> say(Statuses.line(start), start.exitCode());
+            case UsageException usage -> printError(Statuses.message(usage), EXIT_USAGE);
+            case StartupException start -> printError(Statuses.message(start), start.exitCode());
+            case RaftStartException start -> printError(Statuses.message(start), start.exitCode());
             case AccessDeniedException denied ->
-                    say("no access to " + denied.getFile() + ": start this as the user whose"
+                    printError("no access to " + denied.getFile() + ": start this as the user whose"
                             + " data directory it is, or name another one with --data-dir", 1);
             case FileSystemException file when file.getReason() == null ->
-                    say(file.getFile() + ": " + file.getClass().getSimpleName(), 1);
-            case IOException unreadable -> say(Statuses.line(unreadable), 1);
+                    printError(file.getFile() + ": " + file.getClass().getSimpleName(), 1);
+            case IOException unreadable -> printError(Statuses.message(unreadable), 1);
             default -> {
                 exception.printStackTrace();
-                yield say("failed: " + exception, 1);
+                yield printError("failed: " + exception, 1);
             }
         };
     }
 
-    private static int say(String line, int exitCode) {
+    private static int printError(String line, int exitCode) {
         System.err.println("mure manager: " + line);
         return exitCode;
     }

@@ -74,16 +74,16 @@ final class ManagerProcess {
 
     private static final Logger log = LoggerFactory.getLogger(ManagerProcess.class);
 
-    private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
+    private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(60);
     /** A leave in progress needs the next leader, whose election may take a while on a busy host. */
-    private static final Duration DEPARTURE = Duration.ofSeconds(15);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(15);
     /** Space for two log segments. */
     private static final long MIN_FREE_BYTES = 16 << 20;
-    private static final Duration ADMISSION = Duration.ofSeconds(60);
-    private static final Duration ASK_AGAIN = Duration.ofMillis(100);
+    private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private final ManagerOptions options;
-    private final LastStart told;
+    private final LastStart lastStart;
     private final SecureRandom random = new SecureRandom();
     /** The running manager, which the shutdown hook has to stop first. */
     private final AtomicReference<Optional<ManagerServer>> running = new AtomicReference<>(Optional.empty());
@@ -95,9 +95,9 @@ final class ManagerProcess {
      *
      * @param lastStart the name and addresses to store in the data directory for the next start
      */
-    ManagerProcess(ManagerOptions options, LastStart told) {
+    ManagerProcess(ManagerOptions options, LastStart lastStart) {
         this.options = options;
-        this.told = told;
+        this.lastStart = lastStart;
     }
 
     /**
@@ -106,18 +106,18 @@ final class ManagerProcess {
      * @return the exit code of the process
      */
     int run() throws StartupException, RaftStartException, IOException, InterruptedException {
-        requirePossibleTime();
+        requirePlausibleClock();
         boolean fresh = !Files.isDirectory(options.dataDir());
         if (fresh) {
             if (!options.init() && !options.standby() && options.join().isEmpty()) {
-                throw ManagerEnrolment.belongsToNobody(options.dataDir());
+                throw ManagerEnrolment.noClusterError(options.dataDir());
             }
             ListeningPorts.requireFree(options);
         }
         DataDirectory directory = DataDirectory.open(options.dataDir());
-        NativeLibraryDirectory.choose(directory.path());
-        Optional<FileLock> claimed = directory.lock("manager");
-        if (claimed.isEmpty()) {
+        NativeLibraryDirectory.configure(directory.path());
+        Optional<FileLock> lock = directory.lock("manager");
+        if (lock.isEmpty()) {
             throw new StartupException(
                     "another manager runs on " + directory.path() + ": stop it or use another --data-dir");
         }
@@ -132,24 +132,24 @@ final class ManagerProcess {
         if (!fresh && !options.standby() && !standby.read().demoted()) {
             ListeningPorts.requireFree(options);
         }
-        requireSpace(directory);
+        requireFreeSpace(directory);
         return run(directory);
     }
 
     /** Checks the clock before creating a cluster, because all of its certificates are dated by this clock. */
-    private void requirePossibleTime() throws StartupException {
-        Optional<String> objection = options.init() && !RaftIdentity.isIn(options.dataDir())
-                ? BuildTime.objectionTo(Instant.now())
+    private void requirePlausibleClock() throws StartupException {
+        Optional<String> problem = options.init() && !RaftIdentity.existsIn(options.dataDir())
+                ? BuildTime.checkClock(Instant.now())
                 : Optional.empty();
-        if (objection.isPresent()) {
-            throw new StartupException(objection.get());
+        if (problem.isPresent()) {
+            throw new StartupException(problem.get());
         }
     }
 
     private int run(DataDirectory directory)
             throws StartupException, RaftStartException, IOException, InterruptedException {
         String nodeId = directory.nodeId(random);
-        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(this::stop));
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(this::onShutdown));
         try {
             while (true) {
                 OptionalInt end = manageOrStandBy(directory, nodeId);
@@ -171,16 +171,16 @@ final class ManagerProcess {
             throws StartupException, RaftStartException, IOException, InterruptedException {
         new CredentialFile(directory).writeHosts(options.hosts());
         StandbyManager standby = new StandbyManager(options, directory, nodeId, random);
-        forgetFailedJoin(directory);
-        Optional<RaftIdentity> known = RaftIdentity.load(settings(directory));
-        if (known.isPresent() && ManagerCertificate.isOfWorker(directory)) {
-            standBy(directory, known.get(), standby.managers());
-            known = Optional.empty();
+        discardFailedJoin(directory);
+        Optional<RaftIdentity> storedIdentity = RaftIdentity.load(raftSettings(directory));
+        if (storedIdentity.isPresent() && ManagerCertificate.hasWorkerCertificate(directory)) {
+            convertToStandby(directory, storedIdentity.get(), standby.managers());
+            storedIdentity = Optional.empty();
         }
-        Optional<Credentials> promoted = known.isEmpty() && standby.isCalledFor()
+        Optional<Credentials> promoted = storedIdentity.isEmpty() && standby.isRequired()
                 ? Optional.of(standby.awaitPromotion())
                 : Optional.empty();
-        return manage(directory, nodeId, known, promoted, standby.managers());
+        return manage(directory, nodeId, storedIdentity, promoted, standby.managers());
     }
 
     /**
@@ -190,57 +190,57 @@ final class ManagerProcess {
      * @param managers HOST:PORT of the cluster's known managers
      * @return the exit code; empty if the node was demoted to a worker
      */
-    private OptionalInt manage(DataDirectory directory, String nodeId, Optional<RaftIdentity> known,
+    private OptionalInt manage(DataDirectory directory, String nodeId, Optional<RaftIdentity> storedIdentity,
             Optional<Credentials> promoted, List<String> managers)
             throws StartupException, RaftStartException, IOException, InterruptedException {
-        RaftSettings settings = settings(directory);
+        RaftSettings settings = raftSettings(directory);
         boolean init = options.init() && promoted.isEmpty();
         ManagerEnrolment.Enrolled enrolled =
-                new ManagerEnrolment(options, directory, nodeId, random).enrol(known, promoted);
+                new ManagerEnrolment(options, directory, nodeId, random).enrol(storedIdentity, promoted);
         DataKeys keys = enrolled.keys();
         NodeTls tls = new NodeTls(enrolled.credentials());
         ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
-        KnownPeers listed = new KnownPeers();
-        PeerTls peers = new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER), listed::manages),
-                listed::removed);
-        RaftMember member = member(settings, known, init, managers, tls.credentials().identity(), keys, peers,
+        KnownPeers knownPeers = new KnownPeers();
+        PeerTls peers = new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER), knownPeers::isManager),
+                knownPeers::isRemoved);
+        RaftMember member = startRaftMember(settings, storedIdentity, init, managers, tls.credentials().identity(), keys, peers,
                 channels);
-        RaftTermConverter.follow(member::currentTerm);
-        listed.follow(member.feed());
+        RaftTermConverter.setTermSupplier(member::currentTerm);
+        knownPeers.follow(member.feed());
         ManagerServer manager =
-                new ManagerServer(options, directory, tls, keys, member, channels, () -> others(member, managers), random);
+                new ManagerServer(options, directory, tls, keys, member, channels, () -> otherManagers(member, managers), random);
         running.set(Optional.of(manager));
         manager.start();
         try {
-            announce(member, channels, managers, keys, nodeId);
+            register(member, channels, managers, keys, nodeId);
         } catch (StartupException e) {
-            List<String> others = others(member, managers);
-            if (standing(channels, others) == Standing.WORKER) {
-                demoted(member, manager, directory, others);
+            List<String> others = otherManagers(member, managers);
+            if (nodeStatus(channels, others) == NodeStatus.WORKER) {
+                handleDemotion(member, manager, directory, others);
                 return OptionalInt.empty();
             }
-            boolean alone = isVoter(member) && member.voters().size() == 1;
+            boolean soleVoter = isVoter(member) && member.voters().size() == 1;
             manager.stop();
-            forgetFailedJoin(directory);
-            throw manager.disowned().isDone() ? disowned(manager) : alone ? unfound(e) : e;
+            discardFailedJoin(directory);
+            throw manager.keyRejected().isDone() ? keyRejectedError(manager) : soleVoter ? withAddressAdvice(e) : e;
         }
         // Not done at promotion: if the process exits before this line, the next start needs the file to resume the
         // join.
         new StandbyFile(directory).delete();
-        told.write(directory);
-        ReadyNotifier.tell();
+        lastStart.write(directory);
+        ReadyNotifier.notifyReady();
         log.info("Manager {} ({}) is ready: {}, gRPC {}, Raft {}", options.name(), nodeId, options.socketPath(),
                 options.grpcAddress(), options.raftAddress());
-        if (init && known.isEmpty()) {
+        if (init && storedIdentity.isEmpty()) {
             JoinInstructions.of(options, nodeId).print(member.feed(), System.out);
         }
-        return untilItsEnd(member, manager, channels, managers, directory);
+        return awaitTermination(member, manager, channels, managers, directory);
     }
 
-    private static StartupException disowned(ManagerServer manager) {
+    private static StartupException keyRejectedError(ManagerServer manager) {
         return new StartupException(
                 "the certificate of this manager is not good now, and it gets no other one: "
-                        + manager.disowned().join());
+                        + manager.keyRejected().join());
     }
 
     private static boolean isVoter(RaftMember member) {
@@ -250,8 +250,8 @@ final class ManagerProcess {
     /**
      * Adds advice for a sole manager: the manager that it failed to reach is itself, so its address may have changed.
      */
-    private StartupException unfound(StartupException failure) {
-        return new StartupException(Statuses.line(failure) + "; if this machine has another address than "
+    private StartupException withAddressAdvice(StartupException failure) {
+        return new StartupException(Statuses.message(failure) + "; if this machine has another address than "
                 + options.advertise()
                 + " now, move the manager with 'mure manager recover --force-new-cluster --advertise"
                 + " HOST'", failure.exitCode());
@@ -261,23 +261,23 @@ final class ManagerProcess {
      * Discards the identity of a member that was never admitted. No other member has recorded it, so the next start
      * joins from scratch, with whatever options it is given.
      */
-    private void forgetFailedJoin(DataDirectory directory) throws RaftStartException, IOException {
-        RaftSettings settings = settings(directory);
-        Optional<RaftIdentity> known = RaftIdentity.load(settings);
-        if (known.isPresent() && !known.get().isAdmitted(settings)) {
-            RaftIdentity.delete(retire(directory, known.get()));
+    private void discardFailedJoin(DataDirectory directory) throws RaftStartException, IOException {
+        RaftSettings settings = raftSettings(directory);
+        Optional<RaftIdentity> storedIdentity = RaftIdentity.load(settings);
+        if (storedIdentity.isPresent() && !storedIdentity.get().isAdmitted(settings)) {
+            RaftIdentity.deleteArchive(archiveManagerData(directory, storedIdentity.get()));
         }
     }
 
-    private RaftSettings settings(DataDirectory directory) {
-        Duration election = Duration.ofMillis(options.electionTimeoutMillis());
+    private RaftSettings raftSettings(DataDirectory directory) {
+        Duration electionTimeout = Duration.ofMillis(options.electionTimeoutMillis());
         return RaftSettings.of(directory.path(), options.bindHost(), options.raftPort(), options.raftAddress())
-                .withElectionTimeout(election, election.multipliedBy(2))
+                .withElectionTimeout(electionTimeout, electionTimeout.multipliedBy(2))
                 .withSnapshots(SnapshotPolicy.ofEntries(options.snapshotEntries()));
     }
 
     /** Fails early, because a log that cannot grow would terminate this manager at its first write. */
-    private static void requireSpace(DataDirectory directory) throws StartupException, IOException {
+    private static void requireFreeSpace(DataDirectory directory) throws StartupException, IOException {
         long free = Files.getFileStore(directory.path()).getUsableSpace();
         if (free < MIN_FREE_BYTES) {
             throw new StartupException("only " + (free >> 20) + " MiB are free where " + directory.path()
@@ -285,12 +285,12 @@ final class ManagerProcess {
         }
     }
 
-    private RaftMember member(RaftSettings settings, Optional<RaftIdentity> known, boolean init, List<String> managers,
+    private RaftMember startRaftMember(RaftSettings settings, Optional<RaftIdentity> storedIdentity, boolean init, List<String> managers,
             NodeIdentity self, DataKeys keys, PeerTls peers, ManagerChannels channels)
             throws StartupException, RaftStartException, InterruptedException {
-        if (known.isPresent()) {
+        if (storedIdentity.isPresent()) {
             if (options.init() || !options.join().isEmpty()) {
-                log.info("{} belongs to cluster {} already: {} is ignored", settings.dataDir(), known.get().clusterId(),
+                log.info("{} belongs to cluster {} already: {} is ignored", settings.dataDir(), storedIdentity.get().clusterId(),
                         options.init() ? "--init" : "--join");
             }
             return RaftBootstrap.restart(settings, peers, keys);
@@ -298,7 +298,7 @@ final class ManagerProcess {
         if (init) {
             return RaftBootstrap.initialise(settings, peers, keys, self.clusterId(), self.nodeId());
         }
-        DescribeClusterResponse cluster = new JoinableCluster(channels, managers).describe(FIND_CLUSTER);
+        DescribeClusterResponse cluster = new JoinableCluster(channels, managers).describe(DISCOVERY_TIMEOUT);
         return RaftBootstrap.join(settings, peers, keys, cluster.getClusterId(),
                 UUID.fromString(cluster.getRaftGroupId()), self.nodeId());
     }
@@ -307,7 +307,7 @@ final class ManagerProcess {
      * Registers this manager's addresses with the cluster, and gets it admitted if it is new. Returns when that is
      * applied locally.
      */
-    private void announce(RaftMember member, ManagerChannels channels, List<String> managers, DataKeys keys,
+    private void register(RaftMember member, ManagerChannels channels, List<String> managers, DataKeys keys,
             String nodeId) throws StartupException, InterruptedException {
         AdmitManagerRequest request = AdmitManagerRequest.newBuilder()
                 .setClusterId(member.identity().clusterId())
@@ -317,21 +317,21 @@ final class ManagerProcess {
                         .setRaftPeerId(member.peerId())
                         .setRaftAddress(options.raftAddress())
                         .setGrpcAddress(options.grpcAddress())
-                        .setMureVersion(MureVersion.OWN)
-                        .setFeatureLevel(FeatureLevel.OWN))
+                        .setMureVersion(MureVersion.CURRENT)
+                        .setFeatureLevel(FeatureLevel.CURRENT))
                 .build();
         boolean voter = isVoter(member);
         // A voter can find the leader itself. A non-voter tries the other managers first, because its own server would
         // wait for a leader.
-        List<String> askable = new ArrayList<>(managers);
-        askable.add(voter ? 0 : askable.size(), options.grpcAddress());
-        Reregistration.Announcement announcement =
-                () -> new JoinableCluster(channels, askable).admit(request, keys, ADMISSION, member.died());
+        List<String> targets = new ArrayList<>(managers);
+        targets.add(voter ? 0 : targets.size(), options.grpcAddress());
+        Reregistration.Registrar registration =
+                () -> new JoinableCluster(channels, targets).admit(request, keys, ADMISSION_TIMEOUT, member.fatalError());
         // A sole voter always calls itself at its advertised address, because the host may no longer have that address.
-        if (voter && member.voters().size() > 1 && RaftMembership.listed(member.feed().current(), request)) {
-            Reregistration.whenNeeded(member, request, announcement);
+        if (voter && member.voters().size() > 1 && RaftMembership.isRegistered(member.feed().current(), request)) {
+            Reregistration.watch(member, request, registration);
         } else {
-            announcement.make();
+            registration.register();
         }
     }
 
@@ -342,29 +342,29 @@ final class ManagerProcess {
      * @return the exit code; empty if the node was demoted to a worker
      * @throws StartupException if the cluster has not recorded this manager's key
      */
-    private OptionalInt untilItsEnd(RaftMember member, ManagerServer manager, ManagerChannels channels, List<String> managers,
+    private OptionalInt awaitTermination(RaftMember member, ManagerServer manager, ManagerChannels channels, List<String> managers,
             DataDirectory directory) throws StartupException, IOException, InterruptedException {
         CompletableFuture<Void> departed = manager.departed();
         try {
-            Object _ = CompletableFuture.anyOf(departed, member.died(), manager.disowned()).get();
+            Object _ = CompletableFuture.anyOf(departed, member.fatalError(), manager.keyRejected()).get();
         } catch (ExecutionException e) {
             throw new IllegalStateException("nobody fails the end of a member", e);
         }
-        if (!departed.isDone() && !member.died().isDone()) {
+        if (!departed.isDone() && !member.fatalError().isDone()) {
             manager.stop();
-            throw disowned(manager);
+            throw keyRejectedError(manager);
         }
-        if (!departed.isDone() && member.died().join().kind() == FatalReason.Kind.REMOVED) {
-            List<String> others = others(member, managers);
+        if (!departed.isDone() && member.fatalError().join().kind() == FatalReason.Kind.REMOVED) {
+            List<String> others = otherManagers(member, managers);
             if (wasDemoted(manager, channels, others)) {
-                demoted(member, manager, directory, others);
+                handleDemotion(member, manager, directory, others);
                 return OptionalInt.empty();
             }
         }
         if (departed.isDone()) {
             return OptionalInt.of(leave(member, manager, directory));
         }
-        FatalReason reason = member.died().join();
+        FatalReason reason = member.fatalError().join();
         if (exitCode.complete(reason.kind().exitCode())) {
             log.error("This manager ends: {}", reason.message());
             halt(reason.kind().exitCode());
@@ -378,13 +378,13 @@ final class ManagerProcess {
      */
     private static boolean wasDemoted(ManagerServer manager, ManagerChannels channels, List<String> others)
             throws InterruptedException {
-        Deadline end = Deadline.in(DEPARTURE);
-        while (!manager.departed().isDone() && !end.isOver()) {
-            switch (standing(channels, others)) {
+        Deadline end = Deadline.after(LEAVE_TIMEOUT);
+        while (!manager.departed().isDone() && !end.isExpired()) {
+            switch (nodeStatus(channels, others)) {
                 case WORKER, PROMOTED -> {
                     return true;
                 }
-                case NOBODY -> {
+                case NOT_A_MEMBER -> {
                     if (!manager.isLeaving()) {
                         return false;
                     }
@@ -392,62 +392,62 @@ final class ManagerProcess {
                 case UNKNOWN -> {
                 }
             }
-            Thread.sleep(ASK_AGAIN);
+            Thread.sleep(POLL_INTERVAL);
         }
         return false;
     }
 
     /** This node's status according to the other managers. */
-    private enum Standing {
+    private enum NodeStatus {
         WORKER,
         /** Has yet to join as a manager, or to rejoin if it was demoted and promoted again before this query. */
-        PROMOTED, NOBODY, UNKNOWN
+        PROMOTED, NOT_A_MEMBER, UNKNOWN
     }
 
-    private static Standing standing(ManagerChannels channels, List<String> others) {
+    private static NodeStatus nodeStatus(ManagerChannels channels, List<String> others) {
         try {
-            return StandbyManager.ask(channels, others)
-                    .filter(answer -> !answer.getStanding().getLeaving())
-                    .map(ManagerProcess::standing)
-                    .orElse(Standing.UNKNOWN);
+            return StandbyManager.queryMembership(channels, others)
+                    .filter(response -> !response.getStanding().getLeaving())
+                    .map(ManagerProcess::nodeStatus)
+                    .orElse(NodeStatus.UNKNOWN);
         } catch (StartupException e) {
             log.debug("No worker either: {}", e.getMessage());
-            return Standing.NOBODY;
+            return NodeStatus.NOT_A_MEMBER;
         }
     }
 
-    private static Standing standing(GetStandingResponse answer) {
-        if (answer.getStanding().getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
-            return Standing.WORKER;
+    private static NodeStatus nodeStatus(GetStandingResponse response) {
+        if (response.getStanding().getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
+            return NodeStatus.WORKER;
         }
-        return answer.getManagerAwaited() ? Standing.PROMOTED : Standing.UNKNOWN;
+        return response.getManagerAwaited() ? NodeStatus.PROMOTED : NodeStatus.UNKNOWN;
     }
 
     /** Returns the addresses of the other known managers. */
-    private List<String> others(RaftMember member, List<String> managers) {
+    private List<String> otherManagers(RaftMember member, List<String> managers) {
         Set<String> others = new LinkedHashSet<>(DesiredMembership.managers(member.feed().current()));
         others.addAll(managers);
         others.remove(options.grpcAddress());
         return List.copyOf(others);
     }
 
-    private void demoted(RaftMember member, ManagerServer manager, DataDirectory directory, List<String> others)
+    private void handleDemotion(RaftMember member, ManagerServer manager, DataDirectory directory, List<String> others)
             throws IOException, InterruptedException {
         running.set(Optional.empty());
         manager.stop();
-        standBy(directory, member.identity(), others);
+        convertToStandby(directory, member.identity(), others);
     }
 
     /** Turns the data directory into a worker's, and archives the manager's data. */
-    private void standBy(DataDirectory directory, RaftIdentity identity, List<String> managers) throws IOException {
-        new StandbyFile(directory).write(new StandbyFile.Note(managers, true));
-        log.info("This node was made a worker; what its manager held is kept in {}", retire(directory, identity));
+    private void convertToStandby(DataDirectory directory, RaftIdentity identity, List<String> managers) throws IOException {
+        new StandbyFile(directory).write(new StandbyFile.Contents(managers, true));
+        log.info("This node was made a worker; what its manager held is kept in {}", archiveManagerData(directory, identity));
     }
 
-    private Path retire(DataDirectory directory, RaftIdentity identity) throws IOException {
-        Path kept = identity.retire(settings(directory));
-        new KeyFile(directory, random).moveTo(kept);
-        return kept;
+    private Path archiveManagerData(DataDirectory directory, RaftIdentity identity) throws IOException {
+        Path archive = identity.archive(raftSettings(directory));
+        new KeyFile(directory, random).moveTo(archive);
+        return archive;
     }
 
     private int leave(RaftMember member, ManagerServer manager, DataDirectory directory) throws InterruptedException {
@@ -456,8 +456,8 @@ final class ManagerProcess {
             if (member.feed().current().node(directory.nodeId(random)).filter(Node::hasSession).isEmpty()) {
                 new CredentialFile(directory).delete();
             }
-            LastStart.forget(directory);
-            log.info("This node left the swarm; what it held is kept in {}", retire(directory, member.identity()));
+            LastStart.delete(directory);
+            log.info("This node left the swarm; what it held is kept in {}", archiveManagerData(directory, member.identity()));
         } catch (IOException e) {
             log.error(
                     "This node left the swarm, but {} still names it as a member: empty it before the next start ({})",
@@ -471,7 +471,7 @@ final class ManagerProcess {
      * The shutdown hook. A requested stop exits with 0 instead of the JVM's code for a signal; a failed start keeps its
      * own code.
      */
-    private void stop() {
+    private void onShutdown() {
         exitCode.complete(0);
         try {
             Optional<ManagerServer> manager = running.get();
@@ -490,7 +490,7 @@ final class ManagerProcess {
      */
     private void halt(int code) {
         try {
-            DataDirectory.open(options.dataDir()).leaveToOwner();
+            DataDirectory.open(options.dataDir()).restoreOwnership();
         } catch (IOException e) {
             log.warn("Some of {} belongs to root now: {}", options.dataDir(), e.toString());
         }

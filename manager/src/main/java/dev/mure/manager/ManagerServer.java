@@ -109,23 +109,23 @@ final class ManagerServer {
     private static final Logger log = LoggerFactory.getLogger(ManagerServer.class);
 
     /** Maximum time that a request waits for a leader: enough for several elections. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration HAND_OVER = Duration.ofSeconds(2);
-    private static final Duration SUCCESSOR_BEGINS = Duration.ofSeconds(1);
-    private static final Duration LAST_COMMITS = Duration.ofMillis(500);
+    private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration SUCCESSOR_COMMIT_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration COMMIT_DRAIN_TIMEOUT = Duration.ofMillis(500);
     /** Time for the response to reach the client that asked this manager to leave. */
-    private static final Duration LAST_ANSWER = Duration.ofMillis(300);
-    private static final Duration LAST_CALLS = Duration.ofSeconds(1);
+    private static final Duration LEAVE_RESPONSE_DELAY = Duration.ofMillis(300);
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     private final RaftMember member;
     private final ManagerChannels channels;
     /** Channels without a client certificate. */
-    private final ManagerChannels unshown;
-    private final Supplier<List<String>> others;
+    private final ManagerChannels anonymousChannels;
+    private final Supplier<List<String>> otherManagers;
     private final TermDecisions leadership = new TermDecisions();
-    private final LeaderChangeSignal news = new LeaderChangeSignal();
-    private final LeaderTasks duties;
-    private final PeerHealthMonitor pulse;
+    private final LeaderChangeSignal leaderChanges = new LeaderChangeSignal();
+    private final LeaderTasks leaderTasks;
+    private final PeerHealthMonitor peerHealth;
     private final Autolock autolock;
     private final CompletableFuture<Void> departed = new CompletableFuture<>();
     private volatile boolean leaving;
@@ -134,107 +134,107 @@ final class ManagerServer {
     private final ClusterWatches overview;
     private final Dispatcher dispatcher;
     private final GrpcServer grpc;
-    private final InProcessChannel own;
+    private final InProcessChannel inProcess;
     private final HttpApiServer http;
     private final CredentialRenewal renewal;
-    private final MembershipWatcher standing;
+    private final MembershipWatcher membershipWatcher;
     private volatile boolean stopping;
-    private final Thread renewing = Thread.ofVirtual().name("certificate-renewal").unstarted(this::renew);
+    private final Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").unstarted(this::runRenewal);
 
     /**
      * @param otherManagers supplies HOST:PORT of the other known managers
      */
     ManagerServer(ManagerOptions options, DataDirectory directory, NodeTls tls, DataKeys keys, RaftMember member,
-            ManagerChannels channels, Supplier<List<String>> others, SecureRandom random) throws IOException {
+            ManagerChannels channels, Supplier<List<String>> otherManagers, SecureRandom random) throws IOException {
         this.member = member;
         this.channels = channels;
-        this.others = others;
-        unshown = new ManagerChannels(GrpcTls.unshown(tls), System::nanoTime);
+        this.otherManagers = otherManagers;
+        anonymousChannels = new ManagerChannels(GrpcTls.anonymousClient(tls), System::nanoTime);
         String nodeId = tls.credentials().identity().nodeId();
         IdSource ids = () -> RandomId.next(random);
         Metrics metrics = new Metrics();
         ProposalMetrics proposals = new ProposalMetrics(metrics, leadership, System::nanoTime);
-        RouteAcks routes = new RouteAcks();
-        duties = new LeaderTasks(member, leadership, ids,
-                new NewCluster(directory, options.name(), options.autolock(), random), proposals::measured, keys, news,
-                routes);
+        RouteAcks routeAcks = new RouteAcks();
+        leaderTasks = new LeaderTasks(member, leadership, ids,
+                new NewCluster(directory, options.name(), options.autolock(), random), proposals::instrument, keys, leaderChanges,
+                routeAcks);
         autolock = new Autolock(member.feed(), keys);
         FeedAppliedState state = new FeedAppliedState(member.feed());
-        GrpcTermProbe terms = new GrpcTermProbe(member.feed(), channels);
+        GrpcTermProbe termProbe = new GrpcTermProbe(member.feed(), channels);
         Decisions decisions = new FeatureLevelGate(leadership,
-                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), terms));
-        pulse = new PeerHealthMonitor(member.peerId(), member::voters, member::leaderPeerId, member.feed(), terms,
-                this::leaderKnown);
-        RaftView raft = new RaftView(member, member.readBarrier(terms));
-        CallLogger calls = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
+                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe));
+        peerHealth = new PeerHealthMonitor(member.peerId(), member::voters, member::leaderPeerId, member.feed(), termProbe,
+                this::onLeaderKnownChanged);
+        RaftView raft = new RaftView(member, member.readBarrier(termProbe));
+        CallLogger callLogger = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
         LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);
-        LeaderReads reads = new LeaderReads(leadership, raft, leader, news, state, pulse, TIMEOUT);
-        watches = new ServiceWatches(state, reads, pulse);
-        overview = new ClusterWatches(nodeId, reads, raft, pulse, ClusterWatches.BEAT);
+        LeaderReads reads = new LeaderReads(leadership, raft, leader, leaderChanges, state, peerHealth, LEADER_WAIT_TIMEOUT);
+        watches = new ServiceWatches(state, reads, peerHealth);
+        overview = new ClusterWatches(nodeId, reads, raft, peerHealth, ClusterWatches.REFRESH_INTERVAL);
         events = new EventWatches(state, reads, InstantSource.system());
         RaftMembership membership = new RaftMembership(member, decisions);
-        LeaveSwarm departure =
-                new LeaveSwarm(releaseOf(nodeId, member), new WayOut(), leadership, state, leader, pulse);
-        dispatcher = new Dispatcher(nodeId, state, new ReachableLeader(raft, pulse),
-                new LeaderReporter(leadership, leader, routes), ids, System::nanoTime);
+        LeaveSwarm leaveSwarm =
+                new LeaveSwarm(releaseRequest(nodeId, member), new LocalLeaveActions(), leadership, state, leader, peerHealth);
+        dispatcher = new Dispatcher(nodeId, state, new ReachableLeader(raft, peerHealth),
+                new LeaderReporter(leadership, leader, routeAcks), ids, System::nanoTime);
         AgentQueryRouter agents = new AgentQueryRouter(nodeId, state, dispatcher, channels);
         AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
         UsageQuery usage = new UsageQuery(state, agents, System::nanoTime);
-        Forecaster forecasts = new Forecaster(decisions);
-        ServerServiceDefinition control = ServerInterceptors.intercept(forwarding(calls, leader, ControlMethods.of(
+        Forecaster forecaster = new Forecaster(decisions);
+        ServerServiceDefinition control = ServerInterceptors.intercept(withForwarding(callLogger, leader, ControlMethods.of(
                 decisions, reads,
-                new ServiceCalls(forecasts, reads, ids, state::nowMillis, watches, agents),
+                new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, agents),
                 new ImportCalls(ids, state::nowMillis),
                 new StackCalls(decisions, reads, ids, state::nowMillis, agents),
                 new FileCalls(ids),
                 new VolumeCalls(),
                 new UsageCalls(state, usage),
                 new NetworkCalls(ids, state),
-                new NodeCalls(decisions, forecasts, new NodeViews(nodeId, raft, leader, pulse), raft, membership,
-                        departure),
-                new SwarmCalls(reads, raft, departure,
-                        new DescribeSwarm(leader, new SwarmView(nodeId, options.httpAddress(), member, raft, pulse))),
+                new NodeCalls(decisions, forecaster, new NodeViews(nodeId, raft, leader, peerHealth), raft, membership,
+                        leaveSwarm),
+                new SwarmCalls(reads, raft, leaveSwarm,
+                        new DescribeSwarm(leader, new SwarmView(nodeId, options.httpAddress(), member, raft, peerHealth))),
                 new TrustCalls(decisions, state::nowMillis, new JoinTokens(nodeId, random),
                         new ClientCertificates(random, InstantSource.system()),
                         new EncryptionKeys(keys::ring, random)),
                 new StreamCalls(state, streams), events, overview,
-                new ExplainCalls(reads, state::nowMillis, pulse))), new RequestLimits());
-        ServerServiceDefinition peer = forwarding(calls, leader,
-                new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, routes).bindService());
-        EnrolmentService signing = new EnrolmentService(decisions, random, InstantSource.system());
-        ServerServiceDefinition enrolment = forwarding(calls, leader, signing.bindService());
+                new ExplainCalls(reads, state::nowMillis, peerHealth))), new RequestLimits());
+        ServerServiceDefinition peer = withForwarding(callLogger, leader,
+                new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, routeAcks).bindService());
+        EnrolmentService enrolmentService = new EnrolmentService(decisions, random, InstantSource.system());
+        ServerServiceDefinition enrolment = withForwarding(callLogger, leader, enrolmentService.bindService());
         AccessControl access = new AccessControl(state, InstantSource.system(), System::nanoTime);
         grpc = new GrpcServer(new InetSocketAddress(options.bindHost(), options.grpcPort()), GrpcTls.server(tls),
-                access, this::obstacle,
-                List.of(control, peer, enrolment, dispatcher.service(streams::arrived).bindService()));
-        own = new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.named())));
+                access, this::notReadyReason,
+                List.of(control, peer, enrolment, dispatcher.service(streams::accept).bindService()));
+        inProcess = new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.callerFromHeader())));
         renewal = new CredentialRenewal(directory, tls,
-                request -> leadership.leading()
-                        ? signing.renewOwn(request, tls.credentials().identity())
-                        : RenewalCall.on(channels.to(options.grpcAddress()), request),
-                request -> leadership.leading()
-                        ? signing.renewOwn(request, tls.credentials().identity())
-                        : byAnotherManager(nodeId, request),
+                request -> leadership.isLeader()
+                        ? enrolmentService.renewOwn(request, tls.credentials().identity())
+                        : RenewalCall.send(channels.to(options.grpcAddress()), request),
+                request -> leadership.isLeader()
+                        ? enrolmentService.renewOwn(request, tls.credentials().identity())
+                        : reissueViaOtherManager(nodeId, request),
                 root -> {
-                    if (leadership.leading()) {
-                        signing.confirmOwn(root, tls.credentials().identity());
+                    if (leadership.isLeader()) {
+                        enrolmentService.confirmOwn(root, tls.credentials().identity());
                     } else {
-                        ConfirmationCall.on(channels.to(options.grpcAddress()), root);
+                        ConfirmationCall.send(channels.to(options.grpcAddress()), root);
                     }
                 }, random);
-        standing = new MembershipWatcher(nodeId, state, renewal::want);
-        HttpAuthentication callers = new HttpAuthentication(access);
+        membershipWatcher = new MembershipWatcher(nodeId, state, renewal::setDesired);
+        HttpAuthentication authentication = new HttpAuthentication(access);
         http = new HttpApiServer(new HttpApiServer.Socket(options.socketPath(), options.socketGroup()),
                 options.httpPort().map(port -> new HttpApiServer.Tcp(new InetSocketAddress(options.bindHost(), port),
-                        tls.callersContext())),
-                HttpTimeouts.USUAL,
-                List.of(new ConnectBridge(own, callers, HttpTimeouts.USUAL),
-                        new DockerApiHandler(own, callers, new DockerApi(random), HttpTimeouts.USUAL),
-                        new HealthHandler(this::obstacle), new MetricsHandler("/metrics", () -> metrics),
-                        new MetricsHandler("/metrics/usage", () -> UsageMetrics.ofSums(usage.ofAll().sums())),
+                        tls.serverContext())),
+                HttpTimeouts.DEFAULT,
+                List.of(new ConnectBridge(inProcess, authentication, HttpTimeouts.DEFAULT),
+                        new DockerApiHandler(inProcess, authentication, new DockerApi(random), HttpTimeouts.DEFAULT),
+                        new HealthHandler(this::notReadyReason), new MetricsHandler("/metrics", () -> metrics),
+                        new MetricsHandler("/metrics/usage", () -> UsageMetrics.ofTotals(usage.measureAll().totals())),
                         new MetricsHandler("/metrics/usage/tasks",
-                                () -> UsageMetrics.ofTasks(usage.ofAll().tasks().toList()))));
-        measure(metrics);
+                                () -> UsageMetrics.ofTasks(usage.measureAll().tasks().toList()))));
+        registerMetrics(metrics);
     }
 
     /**
@@ -242,38 +242,38 @@ final class ManagerServer {
      * unusable while its certificate is not valid, as are the servers of other managers that have no valid certificate
      * yet.
      */
-    private CertificateEnroller.Signed byAnotherManager(String nodeId, byte[] request) throws IOException {
-        String why = "no other manager is known";
-        for (String manager : others.get()) {
+    private CertificateEnroller.IssuedCertificate reissueViaOtherManager(String nodeId, byte[] request) throws IOException {
+        String lastFailure = "no other manager is known";
+        for (String manager : otherManagers.get()) {
             try {
-                return ReissueCall.on(unshown.to(manager), nodeId, request);
+                return ReissueCall.send(anonymousChannels.to(manager), nodeId, request);
             } catch (UnknownKeyException e) {
                 throw e;
             } catch (IOException e) {
-                why = manager + ": " + e.getMessage();
+                lastFailure = manager + ": " + e.getMessage();
             }
         }
-        throw new IOException(why);
+        throw new IOException(lastFailure);
     }
 
     /**
      * Returns a future that completes with the reason when the cluster rejects a replacement for this manager's invalid
      * certificate.
      */
-    CompletableFuture<String> disowned() {
-        return renewal.disowned();
+    CompletableFuture<String> keyRejected() {
+        return renewal.keyRejected();
     }
 
-    private void measure(Metrics metrics) {
-        HealthMetrics.add(metrics, this::obstacle);
-        RaftMetrics.add(metrics, member);
-        StateMetrics.add(metrics, member.feed()::current);
-        StateMetrics.addDisk(metrics, member);
-        SessionMetrics.add(metrics, dispatcher);
-        metrics.addProcess();
+    private void registerMetrics(Metrics metrics) {
+        HealthMetrics.register(metrics, this::notReadyReason);
+        RaftMetrics.register(metrics, member);
+        StateMetrics.register(metrics, member.feed()::current);
+        StateMetrics.registerDisk(metrics, member);
+        SessionMetrics.register(metrics, dispatcher);
+        metrics.registerProcessMetrics();
     }
 
-    private static ReleaseManagerRequest releaseOf(String nodeId, RaftMember member) {
+    private static ReleaseManagerRequest releaseRequest(String nodeId, RaftMember member) {
         return ReleaseManagerRequest.newBuilder()
                 .setClusterId(member.identity().clusterId())
                 .setNodeId(nodeId)
@@ -281,7 +281,7 @@ final class ManagerServer {
                 .build();
     }
 
-    private void renew() {
+    private void runRenewal() {
         try {
             renewal.run();
         } catch (InterruptedException e) {
@@ -289,19 +289,19 @@ final class ManagerServer {
         }
     }
 
-    private ServerServiceDefinition forwarding(CallLogger calls, LeaderClient leader, ServerServiceDefinition service) {
-        return ServerInterceptors.interceptForward(service, calls,
-                new LeaderForwarding(leadership, leader, news, pulse, TIMEOUT));
+    private ServerServiceDefinition withForwarding(CallLogger callLogger, LeaderClient leader, ServerServiceDefinition service) {
+        return ServerInterceptors.interceptForward(service, callLogger,
+                new LeaderForwarding(leadership, leader, leaderChanges, peerHealth, LEADER_WAIT_TIMEOUT));
     }
 
     void start() throws IOException {
-        member.onLeadership(duties);
+        member.addLeadershipListener(leaderTasks);
         dispatcher.start();
         grpc.start();
-        pulse.start();
+        peerHealth.start();
         http.start();
-        renewing.start();
-        standing.start();
+        renewalThread.start();
+        membershipWatcher.start();
         autolock.start();
     }
 
@@ -316,33 +316,33 @@ final class ManagerServer {
         }
         log.info("This manager stops");
         stopping = true;
-        grpc.healthy(false);
-        handOver();
-        standing.close();
-        renewing.interrupt();
+        grpc.setServing(false);
+        transferLeadership();
+        membershipWatcher.close();
+        renewalThread.interrupt();
         autolock.close();
         watches.close();
         events.close();
         overview.close();
         dispatcher.close();
-        http.stop(LAST_CALLS);
-        own.close();
-        grpc.stop(LAST_CALLS);
-        leadership.end();
-        pulse.close();
+        http.stop(SHUTDOWN_GRACE);
+        inProcess.close();
+        grpc.stop(SHUTDOWN_GRACE);
+        leadership.endTerm();
+        peerHealth.close();
         channels.close();
-        unshown.close();
+        anonymousChannels.close();
         member.close();
     }
 
-    private void handOver() throws InterruptedException {
+    private void transferLeadership() throws InterruptedException {
         if (member.openTerm().isPresent() && member.voters().size() > 1) {
-            leadership.drain(LAST_COMMITS);
-            long decided = member.feed().current().index();
-            boolean handedOver = member.handOver(HAND_OVER);
-            log.info("Leadership is {}", handedOver ? "handed over" : "left to an election");
-            if (handedOver) {
-                awaitSuccessor(decided);
+            leadership.drain(COMMIT_DRAIN_TIMEOUT);
+            long lastIndex = member.feed().current().index();
+            boolean transferred = member.transferLeadership(TRANSFER_TIMEOUT);
+            log.info("Leadership is {}", transferred ? "handed over" : "left to an election");
+            if (transferred) {
+                awaitSuccessor(lastIndex);
             }
         }
     }
@@ -351,11 +351,11 @@ final class ManagerServer {
      * Waits until the next leader has committed a decision: its first commit may need this manager's vote, and shutting
      * down competes with it for CPU.
      */
-    private void awaitSuccessor(long decided) throws InterruptedException {
+    private void awaitSuccessor(long lastIndex) throws InterruptedException {
         try {
-            var _ = member.feed().awaitIndex(decided + 1, SUCCESSOR_BEGINS);
+            var _ = member.feed().awaitIndex(lastIndex + 1, SUCCESSOR_COMMIT_TIMEOUT);
         } catch (TimeoutException e) {
-            log.info("The next leader has decided nothing within {} ms", SUCCESSOR_BEGINS.toMillis());
+            log.info("The next leader has decided nothing within {} ms", SUCCESSOR_COMMIT_TIMEOUT.toMillis());
         }
     }
 
@@ -370,41 +370,41 @@ final class ManagerServer {
     }
 
     /** This manager's side of leaving the cluster. */
-    private final class WayOut implements LeaveActions {
+    private final class LocalLeaveActions implements LeaveActions {
 
         @Override
-        public void begin() {
+        public void markLeaving() {
             leaving = true;
         }
 
         @Override
-        public boolean last() {
+        public boolean isLastVoter() {
             return member.isVoter(member.peerId()) && member.voters().size() == 1;
         }
 
         @Override
-        public Optional<String> obstacle() throws InterruptedException {
-            return member.openTerm().isPresent() ? member.removalObstacle(member.peerId()) : Optional.empty();
+        public Optional<String> reasonToStay() throws InterruptedException {
+            return member.openTerm().isPresent() ? member.checkRemoval(member.peerId()) : Optional.empty();
         }
 
         @Override
-        public void handOver() throws InterruptedException {
-            ManagerServer.this.handOver();
+        public void transferLeadership() throws InterruptedException {
+            ManagerServer.this.transferLeadership();
         }
 
         @Override
-        public void end() {
-            var _ = departed.completeOnTimeout(null, LAST_ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+        public void scheduleExit() {
+            var _ = departed.completeOnTimeout(null, LEAVE_RESPONSE_DELAY.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
-    private void leaderKnown(boolean known) {
-        grpc.healthy(known && obstacle().isEmpty());
+    private void onLeaderKnownChanged(boolean known) {
+        grpc.setServing(known && notReadyReason().isEmpty());
     }
 
     /** Returns the reason why this manager cannot serve; empty if it is ready. */
-    private Optional<String> obstacle() {
-        return new Readiness(stopping, member.isVoter(member.peerId()), pulse.lost(), pulse.leaderlessSince(),
-                member.commitIndex() - member.feed().logIndex()).obstacle();
+    private Optional<String> notReadyReason() {
+        return new Readiness(stopping, member.isVoter(member.peerId()), peerHealth.lossReason(), peerHealth.leaderlessSince(),
+                member.commitIndex() - member.feed().logIndex()).notReadyReason();
     }
 }

@@ -12,22 +12,22 @@ import java.util.Optional;
  * @param leaderlessSince the wall-clock time since which no leader is known
  * @param applyLag the number of committed log entries that are not applied yet
  */
-record Readiness(boolean stopping, boolean voter, Optional<String> lost, Optional<Instant> leaderlessSince,
-        long behind) {
+record Readiness(boolean stopping, boolean voter, Optional<String> quorumLost, Optional<Instant> leaderlessSince,
+        long applyLag) {
 
     /** This many entries are applied almost instantly. A manager with a larger lag has just joined or returned. */
-    static final long MOST_BEHIND = 1_000;
+    static final long MAX_APPLY_LAG = 1_000;
 
     /**
      * Returns a one-line reason why the manager cannot serve; empty if it can. The problem to fix first takes
      * precedence.
      */
-    Optional<String> obstacle() {
+    Optional<String> notReadyReason() {
         if (stopping) {
             return Optional.of("this manager is stopping");
         }
-        if (lost.isPresent()) {
-            return lost;
+        if (quorumLost.isPresent()) {
+            return quorumLost;
         }
         if (!voter) {
             return Optional.of("this manager waits to be admitted by the leader");
@@ -36,8 +36,8 @@ record Readiness(boolean stopping, boolean voter, Optional<String> lost, Optiona
             return Optional.of("no leader is known since " + leaderlessSince.get()
                     + ", though enough managers answer; can they reach each other's Raft ports?");
         }
-        return behind > MOST_BEHIND
-                ? Optional.of("this manager catches up: " + behind + " committed entries are not applied yet")
+        return applyLag > MAX_APPLY_LAG
+                ? Optional.of("this manager catches up: " + applyLag + " committed entries are not applied yet")
                 : Optional.empty();
     }
 }

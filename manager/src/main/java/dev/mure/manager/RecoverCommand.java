@@ -73,51 +73,51 @@ final class RecoverCommand implements Callable<Integer> {
     @Override
     public Integer call()
             throws StartupException, UsageException, RaftStartException, IOException, InterruptedException {
-        Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
+        Optional<String> host = AdvertisedAddress.parseHost("--advertise", advertise);
         if (host.isPresent()) {
-            AdvertisedAddress.requireFound(host.get());
+            AdvertisedAddress.requireResolvable(host.get());
         }
         Path path = dataDir.orElseGet(DataDirectory::defaultPath);
         if (!Files.isDirectory(path)) {
             throw new StartupException(path + " is not there: name the manager's directory with --data-dir");
         }
         DataDirectory directory = DataDirectory.open(path);
-        Optional<FileLock> claimed = directory.lock("manager");
-        if (claimed.isEmpty()) {
+        Optional<FileLock> lock = directory.lock("manager");
+        if (lock.isEmpty()) {
             throw new StartupException("a manager runs on " + directory.path() + ": stop it first");
         }
         try {
             return recover(directory, host);
         } finally {
             // Inspecting the log opens it, which also writes files.
-            directory.leaveToOwner();
+            directory.restoreOwnership();
         }
     }
 
     private int recover(DataDirectory directory, Optional<String> host)
             throws StartupException, RaftStartException, IOException, InterruptedException {
-        NodeAddress before = RaftIdentity.addressIn(directory.path()).flatMap(NodeAddress::parse)
-                .orElse(new NodeAddress(AdvertisedAddress.LOOPBACK, ManagerCommand.RAFT_PORT));
-        RaftSettings settings = settings(directory, before);
+        NodeAddress oldAddress = RaftIdentity.addressIn(directory.path()).flatMap(NodeAddress::parse)
+                .orElse(new NodeAddress(AdvertisedAddress.LOOPBACK, ManagerCommand.DEFAULT_RAFT_PORT));
+        RaftSettings settings = settings(directory, oldAddress);
         RaftIdentity identity = RaftIdentity.load(settings)
                 .orElseThrow(() -> new StartupException(
                         directory.path() + " belongs to no cluster: there is nothing to recover"));
         DataKeys keys = new StoredKeys(directory, new SecureRandom()).open(identity.clusterId(), unlockKey());
-        NodeTls tls = new NodeTls(ManagerCertificate.ofMember(directory));
+        NodeTls tls = new NodeTls(ManagerCertificate.require(directory));
         PeerTls peers =
-                new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER)), certificate -> false);
+                new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER)), certificate -> false);
         if (forceNewCluster) {
-            NodeAddress next = new NodeAddress(host.orElse(before.host()), raftPort.orElse(before.port()));
-            describe(ForcedRecovery.forceNewCluster(settings, settings(directory, next), peers, keys));
+            NodeAddress newAddress = new NodeAddress(host.orElse(oldAddress.host()), raftPort.orElse(oldAddress.port()));
+            printSummary(ForcedRecovery.forceNewCluster(settings, settings(directory, newAddress), peers, keys));
             out.println("This manager is the only one. Start it as usual, and join new ones.");
-            if (!next.host().equals(before.host())) {
+            if (!newAddress.host().equals(oldAddress.host())) {
                 out.println("Restart the agents on other machines once with --join "
-                        + new NodeAddress(next.host(), LastStart.in(directory.path()).grpcPort()
-                                .orElse(ManagerCommand.GRPC_PORT))
+                        + new NodeAddress(newAddress.host(), LastStart.read(directory.path()).grpcPort()
+                                .orElse(ManagerCommand.DEFAULT_GRPC_PORT))
                         + ": their tasks go on, and they are waited for for five minutes.");
             }
         } else {
-            describe(ForcedRecovery.look(settings, peers, keys));
+            printSummary(ForcedRecovery.inspect(settings, peers, keys));
             out.println("Nothing was changed. --force-new-cluster makes this manager the only one.");
         }
         return 0;
@@ -132,11 +132,11 @@ final class RecoverCommand implements Callable<Integer> {
         try {
             return UnlockKeyOption.find(unlockKeyFile, System.getenv());
         } catch (IllegalArgumentException e) {
-            throw new StartupException(Statuses.line(e));
+            throw new StartupException(Statuses.message(e));
         }
     }
 
-    private void describe(ForcedRecovery.Survivor survivor) {
+    private void printSummary(ForcedRecovery.Survivor survivor) {
         out.println("Cluster:    " + survivor.identity().clusterId());
         out.println("Manager:    " + survivor.identity().peerId());
         out.println("Last entry: term " + survivor.lastTerm() + ", index " + survivor.lastIndex());

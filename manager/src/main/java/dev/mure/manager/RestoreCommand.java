@@ -88,34 +88,34 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws StartupException, UsageException, RaftStartException, IOException {
-        requireSane();
+        validateOptions();
         RestoredDirectory directory =
-                new RestoredDirectory(dataDir.orElseGet(DataDirectory::defaultPath), ownAddress(), raftPort);
+                new RestoredDirectory(dataDir.orElseGet(DataDirectory::defaultPath), advertisedHost(), raftPort);
         if (!check) {
             directory.requireEmpty();
         }
-        BackupReader backup = open();
-        ClusterState saved = content(backup);
-        describe(backup);
+        BackupReader backup = openBackup();
+        ClusterState saved = readState(backup);
+        printSummary(backup);
         if (check) {
             out.println("The backup is whole.");
         } else {
-            String nodeId = directory.write(saved, HostName.ofThisMachine(), new SecureRandom(), clock.instant(),
+            String nodeId = directory.write(saved, HostName.local(), new SecureRandom(), clock.instant(),
                     Duration.ofSeconds(waitSeconds));
             out.println("Restored as manager " + nodeId + ". Start it as usual, and join new ones.");
         }
         return 0;
     }
 
-    private String ownAddress() throws UsageException {
-        Optional<String> host = AdvertisedAddress.given("--advertise", advertise);
+    private String advertisedHost() throws UsageException {
+        Optional<String> host = AdvertisedAddress.parseHost("--advertise", advertise);
         if (host.isPresent()) {
-            AdvertisedAddress.requireFound(host.get());
+            AdvertisedAddress.requireResolvable(host.get());
         }
         return host.orElse(AdvertisedAddress.LOOPBACK);
     }
 
-    private void requireSane() throws UsageException {
+    private void validateOptions() throws UsageException {
         if (raftPort < 1 || raftPort > 65_535) {
             throw new UsageException("--raft-port " + raftPort + " must be from 1 to 65535");
         }
@@ -128,43 +128,43 @@ final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    private BackupReader open() throws StartupException, IOException {
+    private BackupReader openBackup() throws StartupException, IOException {
         if (!Files.isRegularFile(file)) {
             throw new StartupException(file + " is not there, or no file");
         }
         try {
             return BackupReader.open(file);
         } catch (UnreadableBackupException e) {
-            throw new StartupException(file + " " + Statuses.line(e));
+            throw new StartupException(file + " " + Statuses.message(e));
         }
     }
 
-    private ClusterState content(BackupReader backup) throws StartupException {
-        try (InputStream in = backup.content(passphrase(backup))) {
+    private ClusterState readState(BackupReader backup) throws StartupException {
+        try (InputStream in = backup.openContent(passphrase(backup))) {
             return BackupContent.read(backup.header(), in);
         } catch (IOException | UnsupportedEntryException e) {
-            throw new StartupException(file + " " + Statuses.line(e));
+            throw new StartupException(file + " " + Statuses.message(e));
         }
     }
 
     private Optional<Passphrase> passphrase(BackupReader backup) throws StartupException {
-        if (!backup.sealed()) {
+        if (!backup.isEncrypted()) {
             return Optional.empty();
         }
         try {
-            return askPassphrase ? Optional.of(Passphrase.asked(prompt)) : passphraseFile.map(Passphrase::ofFile);
+            return askPassphrase ? Optional.of(Passphrase.promptForExisting(prompt)) : passphraseFile.map(Passphrase::ofFile);
         } catch (IllegalArgumentException e) {
-            throw new StartupException(Statuses.line(e));
+            throw new StartupException(Statuses.message(e));
         }
     }
 
-    private void describe(BackupReader backup) {
+    private void printSummary(BackupReader backup) {
         BackupHeader header = backup.header();
         out.println("Cluster:    " + header.getClusterId());
         out.println("Taken:      " + Instant.ofEpochSecond(header.getTakenAt().getSeconds()) + " at index "
                 + header.getIndex() + " by Mure " + header.getMureVersion());
         out.println("Holds:      " + header.getNodes() + " nodes, " + header.getServices() + " services, "
                 + header.getTasks() + " tasks");
-        out.println("Passphrase: " + (backup.sealed() ? "yes" : "none, its content is in clear"));
+        out.println("Passphrase: " + (backup.isEncrypted() ? "yes" : "none, its content is in clear"));
     }
 }

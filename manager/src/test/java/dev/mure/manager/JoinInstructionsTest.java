@@ -14,7 +14,7 @@ class JoinInstructionsTest {
 
     @Test
     void saysHowOthersJoin() {
-        assertThat(welcome.text(Optional.of(trust.inState())))
+        assertThat(welcome.joinText(Optional.of(trust.inState())))
                 .startsWith("Swarm initialized: current node (node1) is now a manager.\n")
                 .contains("\n    mure agent --runtime docker --join 10.0.0.1:7370 --token "
                         + trust.token(NodeRole.WORKER).text() + "\n")
@@ -24,7 +24,7 @@ class JoinInstructionsTest {
 
     @Test
     void keepsTheTokensOutOfLogs() {
-        assertThat(welcome.text(Optional.empty()))
+        assertThat(welcome.joinText(Optional.empty()))
                 .contains("run 'mure swarm join-token worker' here")
                 .contains("'mure swarm join-token manager'")
                 .doesNotContain("--token", "$(");

@@ -26,18 +26,18 @@ class LogLineTest {
     @AfterEach
     void forget() {
         System.clearProperty("mure.node");
-        RaftTermConverter.follow(() -> 0);
+        RaftTermConverter.setTermSupplier(() -> 0);
     }
 
     @Test
     void aLineHasTheNodeTheTermAndTheRequest() throws Exception {
         System.setProperty("mure.node", "m1");
-        RaftTermConverter.follow(() -> 7);
+        RaftTermConverter.setTermSupplier(() -> 7);
         PatternLayoutEncoder encoder = encoder();
         assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 LeaderTerms - Term 7 is open\\R");
         mdc.put("request", "4711");
         assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 request=4711 LeaderTerms - Term 7 is open\\R");
-        RaftTermConverter.follow(() -> 8);
+        RaftTermConverter.setTermSupplier(() -> 8);
         assertThat(line(encoder)).contains(" m1 term=8 ");
     }
 

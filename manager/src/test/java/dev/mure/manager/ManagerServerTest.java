@@ -38,12 +38,12 @@ class ManagerServerTest {
         String clusterId = RandomId.next(random);
         Instant longAgo = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
         ManagerEnrolment.Enrolled founded =
-                new NewCluster(directory, "m1", false, random).found(clusterId, nodeId, longAgo);
+                new NewCluster(directory, "m1", false, random).bootstrap(clusterId, nodeId, longAgo);
         NodeTls tls = new NodeTls(founded.credentials());
-        assertThat(tls.credentials().isGood(Instant.now())).isFalse();
+        assertThat(tls.credentials().isValidAt(Instant.now())).isFalse();
         RunningManager manager = RunningManager.start(directory, tls, founded.keys(), clusterId, nodeId, random);
         try {
-            Awaitility.await().atMost(SOON).until(() -> tls.credentials().isGood(Instant.now()));
+            Awaitility.await().atMost(SOON).until(() -> tls.credentials().isValidAt(Instant.now()));
             Credentials renewed = tls.credentials();
             assertThat(renewed.identity().nodeId()).isEqualTo(nodeId);
             assertThat(renewed.identity().role()).isEqualTo(NodeRole.MANAGER);

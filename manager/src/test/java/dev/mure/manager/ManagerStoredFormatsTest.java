@@ -65,7 +65,7 @@ class ManagerStoredFormatsTest {
         String clusterId = RaftIdentity.load(settings).orElseThrow().clusterId();
         DataKeys keys = new StoredKeys(node, new Random(1)).open(clusterId, Optional.empty());
         NodeTls tls = new NodeTls(new CredentialFile(node).read().orElseThrow());
-        PeerTls peers = new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER)), _ -> false);
+        PeerTls peers = new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER)), _ -> false);
         try (RaftMember member = RaftBootstrap.restart(settings, peers, keys)) {
             ClusterState state = member.feed().awaitIndex(saved.index(), Duration.ofSeconds(20));
             assertThat(state.records()).containsExactlyElementsOf(saved.records().toList());
@@ -81,7 +81,7 @@ class ManagerStoredFormatsTest {
                 .contains(Label.newBuilder().setKey("note").setValue("ü \"x\"").build());
         assertThat(saved.tasks()).hasSize(10);
         assertThat(saved.records().toList()).allSatisfy(
-                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
     /** Secrets, configs, volumes, logins and networks of feature level 4. */
@@ -104,9 +104,9 @@ class ManagerStoredFormatsTest {
         Service service =
                 saved.services().stream().filter(other -> other.getName().equals("db")).findFirst().orElseThrow();
         assertThat(saved.revisionsOf(service.getId())).hasSize(2)
-                .allSatisfy(revision -> assertThat(FileReference.missing(saved, revision.getTask())).isEmpty());
+                .allSatisfy(revision -> assertThat(FileReference.firstMissing(saved, revision.getTask())).isEmpty());
         assertThat(saved.records().toList()).allSatisfy(
-                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
     /** They are there while the cluster's level is 1, and older builds pass over them. */
@@ -139,7 +139,7 @@ class ManagerStoredFormatsTest {
         assertThat(saved.object(shop.getRollout().getReplacedFileIds(0)))
                 .map(config -> config.getConfig().getData().toStringUtf8()).contains("2");
         assertThat(saved.records().toList()).allSatisfy(
-                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
     @Test
@@ -157,7 +157,7 @@ class ManagerStoredFormatsTest {
                 .isEqualTo(1);
         assertThat(saved.serviceByName("sent").orElseThrow().getSentFieldsList()).isNotEmpty();
         assertThat(saved.records().toList()).allSatisfy(
-                object -> assertThat(UnknownFields.first("it", object)).isEmpty());
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
     private ClusterState backup(String name) throws IOException {
@@ -166,7 +166,7 @@ class ManagerStoredFormatsTest {
             Files.write(file, in.readAllBytes());
         }
         BackupReader reader = BackupReader.open(file);
-        try (InputStream content = reader.content(Optional.empty())) {
+        try (InputStream content = reader.openContent(Optional.empty())) {
             return BackupContent.read(reader.header(), content);
         }
     }

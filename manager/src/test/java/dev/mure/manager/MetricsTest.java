@@ -176,15 +176,15 @@ class MetricsTest {
     private static String usage() throws IOException {
         Usage some = Usage.newBuilder().setMemoryBytes(1_000).setNanoCpus(250_000_000).setTasks(1).build();
         ServiceUsage.Builder web = ServiceUsage.newBuilder().setServiceName("web").setUsage(some);
-        return UsageMetrics.ofSums(GetUsageResponse.newBuilder()
+        return UsageMetrics.ofTotals(GetUsageResponse.newBuilder()
                 .addServices(web.setServiceId("removed"))
                 .addServices(web.setServiceId("its successor"))
                 .addNodes(NodeUsage.newBuilder().setNodeName("w1").setUsage(some))
                 .addUnmeasured(UnmeasuredNode.newBuilder().setNodeName("w2").setTasks(3))
-                .build()).page(null).text()
+                .build()).scrape(null).text()
                 + UsageMetrics.ofTasks(List.of(TaskUsage.newBuilder().setServiceName("web").setTaskName("web.1")
                         .setTaskId("t1").setNodeName("w1").setUsage(some).setCpuNanos(1_500_000_000).build()))
-                        .page(null).text();
+                        .scrape(null).text();
     }
 
     private static double value(String series) throws IOException {

@@ -13,26 +13,26 @@ class ReadinessTest {
 
     @Test
     void aMemberThatKnowsALeaderAndIsUpToDateIsReady() {
-        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 0).obstacle()).isEmpty();
-        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), Readiness.MOST_BEHIND).obstacle())
+        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 0).notReadyReason()).isEmpty();
+        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), Readiness.MAX_APPLY_LAG).notReadyReason())
                 .isEmpty();
     }
 
     @Test
     void saysWhatIsInTheWay() {
-        assertThat(new Readiness(false, true, LOST, NOON, 0).obstacle()).isEqualTo(LOST);
-        assertThat(new Readiness(false, true, Optional.empty(), NOON, 0).obstacle().orElseThrow())
+        assertThat(new Readiness(false, true, LOST, NOON, 0).notReadyReason()).isEqualTo(LOST);
+        assertThat(new Readiness(false, true, Optional.empty(), NOON, 0).notReadyReason().orElseThrow())
                 .isEqualTo("no leader is known since 2026-11-25T12:00:00Z, though enough managers answer; can they"
                         + " reach each other's Raft ports?");
-        assertThat(new Readiness(false, false, Optional.empty(), Optional.empty(), 0).obstacle())
+        assertThat(new Readiness(false, false, Optional.empty(), Optional.empty(), 0).notReadyReason())
                 .contains("this manager waits to be admitted by the leader");
-        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 1_204).obstacle())
+        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 1_204).notReadyReason())
                 .contains("this manager catches up: 1204 committed entries are not applied yet");
     }
 
     /** It is the last thing that it says, and what is true besides does not matter any more. */
     @Test
     void aManagerThatStopsSaysSoBeforeAnythingElse() {
-        assertThat(new Readiness(true, false, LOST, NOON, 5_000).obstacle()).contains("this manager is stopping");
+        assertThat(new Readiness(true, false, LOST, NOON, 5_000).notReadyReason()).contains("this manager is stopping");
     }
 }

@@ -71,7 +71,7 @@ class RestoreCommandTest {
                 + "\nTaken:      2023-11-14T22:13:20Z at index 1 by"
                 + " Mure 9\nHolds:      0 nodes, 0 services, 0 tasks\nPassphrase: none, its content is in clear\n")
                 .contains("Restored as manager " + nodeId);
-        Credentials credentials = ManagerCertificate.ofMember(DataDirectory.open(data));
+        Credentials credentials = ManagerCertificate.require(DataDirectory.open(data));
         assertThat(credentials.identity().nodeId()).isEqualTo(nodeId);
         assertThat(credentials.root().encoded()).isEqualTo(InMemoryManager.TRUST.authority.root().encoded());
         RaftIdentity identity = RaftIdentity.load(RaftSettings.of(data, "127.0.0.1", 4711, "127.0.0.1:4711"))
@@ -194,9 +194,9 @@ class RestoreCommandTest {
         BackupHeader header = BackupContent.header(state, Instant.ofEpochSecond(1_700_000_000), "9");
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         BackupContent.write(state, content);
-        try (BackupWriter writer = BackupWriter.begin(file, header, passphrase, new SecureRandom())) {
+        try (BackupWriter writer = BackupWriter.create(file, header, passphrase, new SecureRandom())) {
             writer.write(ByteString.copyFrom(content.toByteArray()));
-            writer.publish();
+            writer.commit();
         }
     }
 }

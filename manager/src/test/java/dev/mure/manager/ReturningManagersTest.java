@@ -79,7 +79,7 @@ class ReturningManagersTest {
             if (members.isEmpty()) {
                 String clusterId = RandomId.next(random);
                 ManagerEnrolment.Enrolled founded =
-                        new NewCluster(directory, name, false, random).found(clusterId, nodeId, Instant.now());
+                        new NewCluster(directory, name, false, random).bootstrap(clusterId, nodeId, Instant.now());
                 now = run(founded.credentials(), founded.keys(),
                         (peers, _) -> RaftBootstrap.initialise(settings(), peers, founded.keys(), clusterId, nodeId));
             } else {
@@ -106,15 +106,15 @@ class ReturningManagersTest {
             ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
             KnownPeers listed = new KnownPeers();
             RaftMember raft =
-                    begin.with(new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER), listed::manages),
-                            listed::removed), channels);
+                    begin.with(new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER), listed::isManager),
+                            listed::isRemoved), channels);
             listed.follow(raft.feed());
             ManagerServer manager = new ManagerServer(options, directory, tls, keys, raft, channels, this::others, random);
             manager.start();
             if (!raft.isVoter(raft.peerId()) || members.isEmpty()) {
                 new JoinableCluster(channels, List.of(members.isEmpty()
                         ? options.grpcAddress()
-                        : members.getFirst().options.grpcAddress())).admit(request(raft), keys, SOON, raft.died());
+                        : members.getFirst().options.grpcAddress())).admit(request(raft), keys, SOON, raft.fatalError());
             }
             return new Running(tls, raft, manager);
         }
@@ -157,8 +157,8 @@ class ReturningManagersTest {
                             .setRaftPeerId(raft.peerId())
                             .setRaftAddress(options.raftAddress())
                             .setGrpcAddress(options.grpcAddress())
-                            .setMureVersion(MureVersion.OWN)
-                            .setFeatureLevel(FeatureLevel.OWN))
+                            .setMureVersion(MureVersion.CURRENT)
+                            .setFeatureLevel(FeatureLevel.CURRENT))
                     .build();
         }
     }
@@ -206,7 +206,7 @@ class ReturningManagersTest {
             member.restart();
         }
         await("new certificates").atMost(SOON).until(
-                () -> members.stream().allMatch(member -> member.now.tls().credentials().isGood(Instant.now())));
+                () -> members.stream().allMatch(member -> member.now.tls().credentials().isValidAt(Instant.now())));
         assertThat(members).allSatisfy(
                 member -> assertThat(new CredentialFile(member.directory).read())
                         .contains(member.now.tls().credentials()));

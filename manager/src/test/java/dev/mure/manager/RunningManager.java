@@ -48,7 +48,7 @@ final class RunningManager {
         String nodeId = directory.nodeId(random);
         String clusterId = RandomId.next(random);
         ManagerEnrolment.Enrolled founded =
-                new NewCluster(directory, "m1", false, random).found(clusterId, nodeId, Instant.now());
+                new NewCluster(directory, "m1", false, random).bootstrap(clusterId, nodeId, Instant.now());
         return start(directory, new NodeTls(founded.credentials()), founded.keys(), clusterId, nodeId, random);
     }
 
@@ -62,7 +62,7 @@ final class RunningManager {
                 Optional.empty());
         RaftMember member = RaftBootstrap.initialise(
                 RaftSettings.of(directory.path(), LOOPBACK, raftPort, options.raftAddress()),
-                new PeerTls(tls.keyManager(), tls.accepting(Set.of(NodeRole.MANAGER)), certificate -> false),
+                new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER)), certificate -> false),
                 keys, clusterId, nodeId);
         ManagerServer manager = new ManagerServer(options, directory, tls, keys, member,
                 new ManagerChannels(GrpcTls.client(tls), System::nanoTime), List::of, random);

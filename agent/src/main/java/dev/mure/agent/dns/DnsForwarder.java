@@ -16,18 +16,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class DnsForwarder {
 
     /** Time without a response after which the next server is queried in parallel. */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration NEXT_SERVER_DELAY = Duration.ofSeconds(1);
 
-    private final Duration deadline;
-    private final int maxWaiting;
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final Duration timeout;
+    private final int maxInFlight;
+    private final AtomicInteger inFlight = new AtomicInteger();
 
     /**
      * @param maxInFlight maximum number of concurrent queries; each uses a socket
      */
-    DnsForwarder(Duration deadline, int maxWaiting) {
-        this.deadline = deadline;
-        this.maxWaiting = maxWaiting;
+    DnsForwarder(Duration timeout, int maxInFlight) {
+        this.timeout = timeout;
+        this.maxInFlight = maxInFlight;
     }
 
     /**
@@ -35,73 +35,73 @@ final class DnsForwarder {
      *
      * @param loop the event loop on which the future completes
      */
-    CompletableFuture<Optional<byte[]>> ask(EventLoop loop, List<InetSocketAddress> servers, byte[] query,
+    CompletableFuture<Optional<byte[]>> forward(EventLoop loop, List<InetSocketAddress> servers, byte[] query,
             boolean tcp) {
-        if (waiting.incrementAndGet() > maxWaiting) {
-            waiting.decrementAndGet();
+        if (inFlight.incrementAndGet() > maxInFlight) {
+            inFlight.decrementAndGet();
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        Errand errand = new Errand(loop, servers.iterator(), query, tcp);
-        loop.execute(errand::begin);
-        return errand.answer.whenComplete((_, _) -> waiting.decrementAndGet());
+        PendingQuery pending = new PendingQuery(loop, servers.iterator(), query, tcp);
+        loop.execute(pending::start);
+        return pending.result.whenComplete((_, _) -> inFlight.decrementAndGet());
     }
 
     /** One query in flight. Confined to its event loop. */
-    private final class Errand {
+    private final class PendingQuery {
 
         private final EventLoop loop;
         private final Iterator<InetSocketAddress> servers;
         private final byte[] query;
         private final boolean tcp;
-        private final CompletableFuture<Optional<byte[]>> answer = new CompletableFuture<>();
-        private final List<UpstreamQuery> open = new ArrayList<>();
-        private Optional<byte[]> bad = Optional.empty();
-        private Optional<Future<?>> nextTry = Optional.empty();
+        private final CompletableFuture<Optional<byte[]>> result = new CompletableFuture<>();
+        private final List<UpstreamQuery> outstanding = new ArrayList<>();
+        private Optional<byte[]> errorResponse = Optional.empty();
+        private Optional<Future<?>> nextAttempt = Optional.empty();
 
-        Errand(EventLoop loop, Iterator<InetSocketAddress> servers, byte[] query, boolean tcp) {
+        PendingQuery(EventLoop loop, Iterator<InetSocketAddress> servers, byte[] query, boolean tcp) {
             this.loop = loop;
             this.servers = servers;
             this.query = query;
             this.tcp = tcp;
         }
 
-        void begin() {
-            Future<?> end = loop.schedule(() -> finish(bad), deadline.toMillis(), TimeUnit.MILLISECONDS);
-            var _ = answer.whenComplete((_, _) -> end.cancel(false));
-            next();
+        void start() {
+            Future<?> timeoutTask = loop.schedule(() -> finish(errorResponse), timeout.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = result.whenComplete((_, _) -> timeoutTask.cancel(false));
+            queryNextServer();
         }
 
-        private void next() {
-            nextTry.ifPresent(later -> later.cancel(false));
-            if (answer.isDone()) {
+        private void queryNextServer() {
+            nextAttempt.ifPresent(scheduled -> scheduled.cancel(false));
+            if (result.isDone()) {
                 return;
             }
             if (servers.hasNext()) {
-                UpstreamQuery exchange = new UpstreamQuery(loop, servers.next(), query, tcp);
-                open.add(exchange);
-                var _ = exchange.response().whenComplete((response, _) -> {
-                    open.remove(exchange);
-                    take(Optional.ofNullable(response));
+                UpstreamQuery upstream = new UpstreamQuery(loop, servers.next(), query, tcp);
+                outstanding.add(upstream);
+                var _ = upstream.response().whenComplete((response, _) -> {
+                    outstanding.remove(upstream);
+                    onResponse(Optional.ofNullable(response));
                 });
-                nextTry = Optional.of(loop.schedule(this::next, PAUSE.toMillis(), TimeUnit.MILLISECONDS));
-            } else if (open.isEmpty()) {
-                finish(bad);
+                nextAttempt = Optional.of(loop.schedule(this::queryNextServer, NEXT_SERVER_DELAY.toMillis(), TimeUnit.MILLISECONDS));
+            } else if (outstanding.isEmpty()) {
+                finish(errorResponse);
             }
         }
 
-        private void take(Optional<byte[]> response) {
-            if (response.filter(DnsRequest::isDecided).isPresent()) {
+        private void onResponse(Optional<byte[]> response) {
+            if (response.filter(DnsRequest::isDefinitive).isPresent()) {
                 finish(response);
             } else {
-                bad = response.or(() -> bad);
-                next();
+                errorResponse = response.or(() -> errorResponse);
+                queryNextServer();
             }
         }
 
-        private void finish(Optional<byte[]> with) {
-            if (answer.complete(with)) {
-                nextTry.ifPresent(later -> later.cancel(false));
-                List.copyOf(open).forEach(UpstreamQuery::close);
+        private void finish(Optional<byte[]> response) {
+            if (result.complete(response)) {
+                nextAttempt.ifPresent(scheduled -> scheduled.cancel(false));
+                List.copyOf(outstanding).forEach(UpstreamQuery::close);
             }
         }
     }

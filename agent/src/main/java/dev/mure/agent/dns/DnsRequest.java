@@ -18,19 +18,19 @@ import java.util.List;
 final class DnsRequest {
 
     /** Maximum response size that every client accepts over UDP. */
-    static final int UDP_LIMIT = 512;
-    static final int TCP_LIMIT = 65_535;
+    static final int MAX_UDP_BYTES = 512;
+    static final int MAX_TCP_BYTES = 65_535;
 
-    private static final int HEADER = 12;
+    private static final int HEADER_BYTES = 12;
     private static final int IS_RESPONSE = 0x8000;
     /** Opcode 0 is a standard query. */
-    private static final int OPERATION = 0x7800;
+    private static final int OPCODE_MASK = 0x7800;
     private static final int AUTHORITATIVE = 0x0400;
     private static final int TRUNCATED = 0x0200;
     private static final int RECURSION_DESIRED = 0x0100;
     private static final int RECURSION_AVAILABLE = 0x0080;
     /** Compression pointer to the name in the question section. */
-    private static final int ASKED_NAME = 0xC000 | HEADER;
+    private static final int QUESTION_NAME_POINTER = 0xC000 | HEADER_BYTES;
 
     private final byte[] bytes;
     private final String name;
@@ -45,24 +45,24 @@ final class DnsRequest {
     }
 
     /** True if the message is a response with the query's id. */
-    static boolean isResponse(byte[] bytes, byte[] query) {
-        return bytes.length >= HEADER && (flags(bytes) & IS_RESPONSE) != 0
+    static boolean isResponseTo(byte[] bytes, byte[] query) {
+        return bytes.length >= HEADER_BYTES && (flags(bytes) & IS_RESPONSE) != 0
                 && bytes[0] == query[0] && bytes[1] == query[1];
     }
 
     /** True if a response is NOERROR or NXDOMAIN rather than a server failure. */
-    static boolean isDecided(byte[] response) {
+    static boolean isDefinitive(byte[] response) {
         int code = response[3] & 15;
         return code == DnsResponseCode.NOERROR.intValue() || code == DnsResponseCode.NXDOMAIN.intValue();
     }
 
     /** Parses a query. Rejects responses, because two servers could otherwise respond to each other forever. */
-    static DnsRequest read(byte[] bytes) {
+    static DnsRequest parse(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
-        if (bytes.length < HEADER || (flags(bytes) & (IS_RESPONSE | OPERATION)) != 0 || in.getUnsignedShort(4) != 1) {
+        if (bytes.length < HEADER_BYTES || (flags(bytes) & (IS_RESPONSE | OPCODE_MASK)) != 0 || in.getUnsignedShort(4) != 1) {
             throw new DecoderException("not a question");
         }
-        in.readerIndex(HEADER);
+        in.readerIndex(HEADER_BYTES);
         String name = DefaultDnsRecordDecoder.decodeName(in);
         if (in.readableBytes() < 4) {
             throw new DecoderException("no type and class");
@@ -77,59 +77,59 @@ final class DnsRequest {
     }
 
     /** Builds a response with one A record per address, in random order. */
-    byte[] addresses(List<String> addresses, int limit) {
+    byte[] addressResponse(List<String> addresses, int maxBytes) {
         List<byte[]> records = new ArrayList<>();
-        if (asksFor(DnsRecordType.A)) {
+        if (matchesType(DnsRecordType.A)) {
             addresses.forEach(address -> records.add(InetAddress.ofLiteral(address).getAddress()));
             Collections.shuffle(records);
         }
-        return response(DnsRecordType.A, records, limit);
+        return response(DnsRecordType.A, records, maxBytes);
     }
 
-    byte[] host(String host, int limit) {
-        return response(DnsRecordType.PTR, asksFor(DnsRecordType.PTR) ? List.of(encoded(host)) : List.of(), limit);
+    byte[] pointerResponse(String host, int maxBytes) {
+        return response(DnsRecordType.PTR, matchesType(DnsRecordType.PTR) ? List.of(encodeName(host)) : List.of(), maxBytes);
     }
 
-    private boolean asksFor(DnsRecordType wanted) {
-        return type == wanted.intValue() || type == DnsRecordType.ANY.intValue();
+    private boolean matchesType(DnsRecordType recordType) {
+        return type == recordType.intValue() || type == DnsRecordType.ANY.intValue();
     }
 
-    byte[] refusal(DnsResponseCode code) {
-        return ByteBufUtil.getBytes(begun(code));
+    byte[] errorResponse(DnsResponseCode code) {
+        return ByteBufUtil.getBytes(startResponse(code));
     }
 
-    private byte[] response(DnsRecordType kind, List<byte[]> records, int limit) {
-        ByteBuf out = begun(DnsResponseCode.NOERROR);
-        int written = 0;
+    private byte[] response(DnsRecordType recordType, List<byte[]> records, int maxBytes) {
+        ByteBuf out = startResponse(DnsResponseCode.NOERROR);
+        int recordCount = 0;
         for (byte[] data : records) {
-            if (out.readableBytes() + HEADER + data.length > limit) {
+            if (out.readableBytes() + HEADER_BYTES + data.length > maxBytes) {
                 out.setShort(2, out.getUnsignedShort(2) | TRUNCATED);
                 break;
             }
-            out.writeShort(ASKED_NAME).writeShort(kind.intValue()).writeShort(DnsRecord.CLASS_IN);
+            out.writeShort(QUESTION_NAME_POINTER).writeShort(recordType.intValue()).writeShort(DnsRecord.CLASS_IN);
             out.writeInt(0); // TTL 0: the next task may have another address.
             out.writeShort(data.length).writeBytes(data);
-            written++;
+            recordCount++;
         }
-        return ByteBufUtil.getBytes(out.setShort(6, written));
+        return ByteBufUtil.getBytes(out.setShort(6, recordCount));
     }
 
-    private ByteBuf begun(DnsResponseCode code) {
+    private ByteBuf startResponse(DnsResponseCode code) {
         ByteBuf out = Unpooled.buffer().writeBytes(bytes, 0, questionEnd);
         out.setShort(2, IS_RESPONSE | AUTHORITATIVE | RECURSION_AVAILABLE | (flags(bytes) & RECURSION_DESIRED)
                 | code.intValue());
-        return out.setZero(6, HEADER - 6);
+        return out.setZero(6, HEADER_BYTES - 6);
     }
 
     private static int flags(byte[] bytes) {
         return ((bytes[2] & 0xFF) << 8) | (bytes[3] & 0xFF);
     }
 
-    private static byte[] encoded(String host) {
+    private static byte[] encodeName(String host) {
         ByteBuf out = Unpooled.buffer();
         for (String label : host.split("\\.")) {
-            byte[] text = label.getBytes(StandardCharsets.US_ASCII);
-            out.writeByte(text.length).writeBytes(text);
+            byte[] labelBytes = label.getBytes(StandardCharsets.US_ASCII);
+            out.writeByte(labelBytes.length).writeBytes(labelBytes);
         }
         return ByteBufUtil.getBytes(out.writeByte(0));
     }

@@ -14,19 +14,19 @@ import java.util.function.Supplier;
 final class DnsResolver {
 
     /** Clients time out after 5 s, and some engines that relay their queries after 4 s. */
-    private static final Duration DEADLINE = Duration.ofMillis(3_500);
-    private static final int MAX_WAITING = 1_000;
+    private static final Duration FORWARD_TIMEOUT = Duration.ofMillis(3_500);
+    private static final int MAX_IN_FLIGHT = 1_000;
 
-    private final Supplier<DnsTable> names;
-    private final Supplier<List<InetSocketAddress>> others;
-    private final DnsForwarder forwarder = new DnsForwarder(DEADLINE, MAX_WAITING);
+    private final Supplier<DnsTable> table;
+    private final Supplier<List<InetSocketAddress>> upstreams;
+    private final DnsForwarder forwarder = new DnsForwarder(FORWARD_TIMEOUT, MAX_IN_FLIGHT);
 
     /**
      * @param upstreams the name servers for all names outside the cluster
      */
-    DnsResolver(Supplier<DnsTable> names, Supplier<List<InetSocketAddress>> others) {
-        this.names = names;
-        this.others = others;
+    DnsResolver(Supplier<DnsTable> table, Supplier<List<InetSocketAddress>> upstreams) {
+        this.table = table;
+        this.upstreams = upstreams;
     }
 
     /**
@@ -34,30 +34,30 @@ final class DnsResolver {
      *
      * @param loop the event loop of the client's channel
      */
-    void answer(EventLoop loop, InetSocketAddress asker, byte[] question, boolean tcp, Consumer<byte[]> reply) {
+    void resolve(EventLoop loop, InetSocketAddress client, byte[] message, boolean tcp, Consumer<byte[]> reply) {
         DnsRequest query;
         try {
-            query = DnsRequest.read(question);
+            query = DnsRequest.parse(message);
         } catch (DecoderException e) {
             return;
         }
-        int limit = tcp ? DnsRequest.TCP_LIMIT : DnsRequest.UDP_LIMIT;
-        switch (names.get().answer(asker.getAddress().getHostAddress(), query.name())) {
-            case DnsResult.Addresses found -> reply.accept(query.addresses(found.addresses(), limit));
-            case DnsResult.Host host -> reply.accept(query.host(host.name(), limit));
-            case DnsResult.Unknown _ -> reply.accept(query.refusal(DnsResponseCode.NXDOMAIN));
-            case DnsResult.Elsewhere(List<String> servers) -> {
-                var _ = forwarder.ask(loop, servers.isEmpty() ? others.get() : sockets(servers), question, tcp)
-                        .thenAccept(answer -> reply
-                                .accept(answer.orElseGet(() -> query.refusal(DnsResponseCode.SERVFAIL))));
+        int maxBytes = tcp ? DnsRequest.MAX_TCP_BYTES : DnsRequest.MAX_UDP_BYTES;
+        switch (table.get().lookUp(client.getAddress().getHostAddress(), query.name())) {
+            case DnsResult.Addresses found -> reply.accept(query.addressResponse(found.addresses(), maxBytes));
+            case DnsResult.Host host -> reply.accept(query.pointerResponse(host.name(), maxBytes));
+            case DnsResult.NotFound _ -> reply.accept(query.errorResponse(DnsResponseCode.NXDOMAIN));
+            case DnsResult.Forward(List<String> servers) -> {
+                var _ = forwarder.forward(loop, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers), message, tcp)
+                        .thenAccept(response -> reply
+                                .accept(response.orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
             }
-            case DnsResult.Silence _ -> {
+            case DnsResult.Drop _ -> {
                 // Deliberately no response.
             }
         }
     }
 
-    private static List<InetSocketAddress> sockets(List<String> servers) {
+    private static List<InetSocketAddress> toSocketAddresses(List<String> servers) {
         return servers.stream().map(server -> new InetSocketAddress(InetAddress.ofLiteral(server), DnsServer.PORT))
                 .toList();
     }

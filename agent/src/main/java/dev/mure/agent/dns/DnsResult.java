@@ -12,15 +12,15 @@ sealed interface DnsResult {
     record Host(String name) implements DnsResult {}
 
     /** The name does not exist (NXDOMAIN). */
-    record Unknown() implements DnsResult {}
+    record NotFound() implements DnsResult {}
 
     /**
      * The query is to be forwarded upstream.
      *
      * @param servers IP addresses of the name servers configured for the client's service; empty for the host's own
      */
-    record Elsewhere(List<String> servers) implements DnsResult {}
+    record Forward(List<String> servers) implements DnsResult {}
 
     /** The query is to be dropped, because the client is in none of the cluster's networks. */
-    record Silence() implements DnsResult {}
+    record Drop() implements DnsResult {}
 }

@@ -40,25 +40,25 @@ public final class DnsServer implements AutoCloseable {
      * Polls because an address may appear, another process may release the port, and the host's name servers may
      * change.
      */
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    private record Opening(InetSocketAddress address, boolean tcp) {}
+    private record Listener(InetSocketAddress address, boolean tcp) {}
 
     private final int port;
-    private final Supplier<List<InetSocketAddress>> machineServers;
+    private final Supplier<List<InetSocketAddress>> hostResolvers;
     private final EventLoopGroup loops =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("names", true), NioIoHandler.newFactory());
-    private final DnsResolver resolver = new DnsResolver(this::names, this::others);
-    private final Set<Opening> wanted = ConcurrentHashMap.newKeySet();
+    private final DnsResolver resolver = new DnsResolver(this::table, this::upstreams);
+    private final Set<Listener> desired = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean started = new AtomicBoolean();
-    private final Semaphore changes = new Semaphore(0);
+    private final Semaphore wakeups = new Semaphore(0);
     private final Thread thread = Thread.ofVirtual().name("name-server").unstarted(this::run);
     // Confined to the server's thread.
-    private final Set<Opening> open = new HashSet<>();
-    private final Set<Opening> failing = new HashSet<>();
+    private final Set<Listener> listening = new HashSet<>();
+    private final Set<Listener> failing = new HashSet<>();
 
-    private volatile DnsTable names = DnsTable.of(Mesh.getDefaultInstance(), List.of(), List.of());
-    private volatile List<InetSocketAddress> machine = List.of();
+    private volatile DnsTable table = DnsTable.of(Mesh.getDefaultInstance(), List.of(), List.of());
+    private volatile List<InetSocketAddress> hostServers = List.of();
 
     /** Creates a server that does not listen yet. */
     public DnsServer() {
@@ -68,68 +68,68 @@ public final class DnsServer implements AutoCloseable {
     /**
      * @param hostResolvers supplies the host's name servers; polled repeatedly, and may block
      */
-    DnsServer(int port, Supplier<List<InetSocketAddress>> machineServers) {
+    DnsServer(int port, Supplier<List<InetSocketAddress>> hostResolvers) {
         this.port = port;
-        this.machineServers = machineServers;
+        this.hostResolvers = hostResolvers;
     }
 
     /** Sets the table from which subsequent queries are resolved. */
-    public void follow(DnsTable now) {
-        names = now;
+    public void setTable(DnsTable newTable) {
+        table = newTable;
     }
 
     /** Listens at the address as soon as the host has it and the port is free. Idempotent; does not block. */
     public void listenAt(String address) {
         InetSocketAddress socket = new InetSocketAddress(InetAddress.ofLiteral(address), port);
-        if (wanted.addAll(List.of(new Opening(socket, false), new Opening(socket, true)))) {
+        if (desired.addAll(List.of(new Listener(socket, false), new Listener(socket, true)))) {
             if (started.compareAndSet(false, true)) {
                 thread.start();
             }
-            changes.release();
+            wakeups.release();
         }
     }
 
-    private DnsTable names() {
-        return names;
+    private DnsTable table() {
+        return table;
     }
 
     /** Returns the host's name servers except this server and other agents, which would cause a forwarding loop. */
-    private List<InetSocketAddress> others() {
-        return machine.stream().filter(server -> !wanted.contains(new Opening(server, false))
-                && AddressRange.parse(server.getAddress().getHostAddress()).filter(names::isOurs).isEmpty()).toList();
+    private List<InetSocketAddress> upstreams() {
+        return hostServers.stream().filter(server -> !desired.contains(new Listener(server, false))
+                && AddressRange.parse(server.getAddress().getHostAddress()).filter(table::isClusterAddress).isEmpty()).toList();
     }
 
     private void run() {
         try {
             while (true) {
-                machine = machineServers.get();
-                for (Opening opening : wanted) {
-                    if (!open.contains(opening)) {
-                        open(opening);
+                hostServers = hostResolvers.get();
+                for (Listener listener : desired) {
+                    if (!listening.contains(listener)) {
+                        bind(listener);
                     }
                 }
-                boolean _ = changes.tryAcquire(LOOK.toMillis(), TimeUnit.MILLISECONDS);
-                changes.drainPermits();
+                boolean _ = wakeups.tryAcquire(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                wakeups.drainPermits();
             }
         } catch (InterruptedException e) {
             log.debug("No more names are answered");
         }
     }
 
-    private void open(Opening opening) throws InterruptedException {
-        ChannelFuture bound = (opening.tcp()
+    private void bind(Listener listener) throws InterruptedException {
+        ChannelFuture bound = (listener.tcp()
                 ? new ServerBootstrap().group(loops).channel(NioServerSocketChannel.class)
                         .childHandler(new TcpQueryHandler(resolver))
                 : new Bootstrap().group(loops).channel(NioDatagramChannel.class)
                         .handler(new UdpQueryHandler(resolver)))
-                .bind(opening.address()).await();
-        String where = opening.address().getAddress().getHostAddress() + ":" + port + (opening.tcp() ? "/tcp" : "/udp");
+                .bind(listener.address()).await();
+        String endpoint = listener.address().getAddress().getHostAddress() + ":" + port + (listener.tcp() ? "/tcp" : "/udp");
         if (bound.isSuccess()) {
-            open.add(opening);
-            failing.remove(opening);
-            log.info("Names are answered at {}", where);
-        } else if (failing.add(opening)) {
-            log.warn("Names are not answered at {}, trying on: {}", where, bound.cause().getMessage());
+            listening.add(listener);
+            failing.remove(listener);
+            log.info("Names are answered at {}", endpoint);
+        } else if (failing.add(listener)) {
+            log.warn("Names are not answered at {}, trying on: {}", endpoint, bound.cause().getMessage());
         }
     }
 

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  *     not include the host's name servers
  * @param mesh the range of the nodes' mesh addresses; empty if no network has ever existed
  */
-public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Set<String> stackServices,
+public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, Set<String> stackServices,
         Map<String, List<String>> servers, Optional<AddressRange> mesh) {
 
     /**
@@ -46,92 +46,92 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Se
      */
     record Caller(List<NetworkZone> networks, String stack, boolean localGateway) {}
 
-    private static final Pattern REVERSE = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
+    private static final Pattern REVERSE_NAME = Pattern.compile("(\\d+)\\.(\\d+)\\.(\\d+)\\.(\\d+)\\.in-addr\\.arpa");
 
     /**
      * Builds the table from the routes that the managers sent.
      *
      * @param localTasks this node's tasks that have addresses; a stopping task is in no route but still sends queries
      */
-    public static DnsTable of(Mesh mesh, Collection<Route> routes, Collection<Assignment> ownTasks) {
+    public static DnsTable of(Mesh mesh, Collection<Route> routes, Collection<Assignment> localTasks) {
         List<NetworkZone> networks = mesh.getNetworksList().stream()
                 .sorted(Comparator.comparing(MeshNetwork::getName))
                 .flatMap(network -> NetworkZone.of(network, routes).stream())
                 .toList();
-        Map<String, Caller> tasks = new HashMap<>();
-        BiConsumer<List<NetworkAddress>, String> note = (addresses, stack) -> {
-            List<NetworkZone> seen = networks.stream().filter(network -> addresses.stream()
+        Map<String, Caller> callers = new HashMap<>();
+        BiConsumer<List<NetworkAddress>, String> addCaller = (addresses, stack) -> {
+            List<NetworkZone> visible = networks.stream().filter(network -> addresses.stream()
                     .anyMatch(address -> address.getNetworkId().equals(network.id()))).toList();
-            addresses.forEach(address -> tasks.put(address.getAddress(), new Caller(seen, stack, false)));
+            addresses.forEach(address -> callers.put(address.getAddress(), new Caller(visible, stack, false)));
         };
-        Map<String, String> stacks = new HashMap<>();
+        Map<String, String> stackByServiceId = new HashMap<>();
         Set<String> stackServices = new HashSet<>();
         for (AttachedContainer container : routes.stream()
                 .flatMap(route -> route.getContainers().getContainersList().stream()).toList()) {
-            List<NetworkZone> seen = networks.stream().filter(network -> container.getEndpointsList().stream()
+            List<NetworkZone> visible = networks.stream().filter(network -> container.getEndpointsList().stream()
                     .anyMatch(endpoint -> endpoint.getNetworkId().equals(network.id()))).toList();
             container.getEndpointsList().forEach(
-                    endpoint -> tasks.put(endpoint.getAddress(), new Caller(seen, "", container.getLocalGateway())));
+                    endpoint -> callers.put(endpoint.getAddress(), new Caller(visible, "", container.getLocalGateway())));
         }
         for (Route route : routes) {
             Stream.concat(route.getStartingList().stream(), route.getTargetsList().stream())
-                    .forEach(task -> note.accept(task.getAddressesList(), route.getStack()));
+                    .forEach(task -> addCaller.accept(task.getAddressesList(), route.getStack()));
             if (!route.getStack().isEmpty()) {
-                stacks.put(route.getServiceId(), route.getStack());
+                stackByServiceId.put(route.getServiceId(), route.getStack());
                 stackServices.add(route.getServiceName().toLowerCase(Locale.ROOT));
             }
         }
-        ownTasks.forEach(task -> note.accept(task.getAddressesList(), stacks.getOrDefault(task.getServiceId(), "")));
+        localTasks.forEach(task -> addCaller.accept(task.getAddressesList(), stackByServiceId.getOrDefault(task.getServiceId(), "")));
         Map<String, List<String>> servers = new HashMap<>();
-        ownTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
+        localTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
                 .forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
                         task.getSpec().getContainer().getDns().getNameserversList())));
-        return new DnsTable(networks, tasks, stackServices, servers, AddressRange.parse(mesh.getSubnet()));
+        return new DnsTable(networks, callers, stackServices, servers, AddressRange.parse(mesh.getSubnet()));
     }
 
-    DnsResult answer(String asker, String name) {
-        Caller caller = caller(asker);
-        List<NetworkZone> seen = caller.networks;
-        if (seen.isEmpty()) {
-            return new DnsResult.Silence();
+    DnsResult lookUp(String clientAddress, String name) {
+        Caller caller = caller(clientAddress);
+        List<NetworkZone> visible = caller.networks;
+        if (visible.isEmpty()) {
+            return new DnsResult.Drop();
         }
-        String wanted = name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
-        Optional<AddressRange> address = reversed(wanted);
-        if (address.isPresent() && isOurs(address.get())) {
-            String text = address.get().address(0);
-            return seen.stream().map(network -> network.hosts().get(text)).filter(Objects::nonNull).findFirst()
-                    .<DnsResult>map(DnsResult.Host::new).orElseGet(DnsResult.Unknown::new);
+        String normalized = name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        Optional<AddressRange> address = parseReverseName(normalized);
+        if (address.isPresent() && isClusterAddress(address.get())) {
+            String ip = address.get().address(0);
+            return visible.stream().map(network -> network.hosts().get(ip)).filter(Objects::nonNull).findFirst()
+                    .<DnsResult>map(DnsResult.Host::new).orElseGet(DnsResult.NotFound::new);
         }
-        return ServiceDnsName.of(wanted).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
-                .or(() -> seen.stream().map(network -> network.containers().get(wanted)).filter(Objects::nonNull)
+        return ServiceDnsName.parse(normalized).stream().flatMap(query -> resolve(caller, query).stream()).findFirst()
+                .or(() -> visible.stream().map(network -> network.containers().get(normalized)).filter(Objects::nonNull)
                         .findFirst().map(List::copyOf))
                 .<DnsResult>map(DnsResult.Addresses::new)
-                .orElseGet(() -> otherwise(asker, caller));
+                .orElseGet(() -> resolveExternal(clientAddress, caller));
     }
 
     /** Returns the addresses of a service name; empty if none of the caller's networks has the name. */
     private Optional<List<String>> resolve(Caller caller, ServiceDnsName query) {
-        List<Member> members = first(caller, query, member -> true);
+        List<Member> members = firstMatches(caller, query, member -> true);
         if (members.isEmpty()) {
             return Optional.empty();
         }
         if (!caller.stack.isEmpty()) {
-            List<Member> own = first(caller, query, member -> member.route().getStack().equals(caller.stack));
+            List<Member> sameStack = firstMatches(caller, query, member -> member.route().getStack().equals(caller.stack));
             // A service with the same alias must not replace the stack's own service, even if the caller shares no
             // network with the latter.
-            if (!own.isEmpty()
+            if (!sameStack.isEmpty()
                     || stackServices.contains(caller.stack.toLowerCase(Locale.ROOT) + "_" + query.service())) {
-                members = own;
+                members = sameStack;
             }
         }
-        List<String> found = members.stream().flatMap(member -> member.addresses(query)).distinct().toList();
-        return found.isEmpty() && query.kind() == ServiceDnsName.Kind.SLOT ? Optional.empty() : Optional.of(found);
+        List<String> addresses = members.stream().flatMap(member -> member.addresses(query)).distinct().toList();
+        return addresses.isEmpty() && query.kind() == ServiceDnsName.Kind.SLOT ? Optional.empty() : Optional.of(addresses);
     }
 
     /** Returns the matching services of the caller's first network that has any. */
-    private static List<Member> first(Caller caller, ServiceDnsName query, Predicate<Member> filter) {
+    private static List<Member> firstMatches(Caller caller, ServiceDnsName query, Predicate<Member> filter) {
         return caller.networks.stream()
-                .map(network -> network.named(query.service()).stream().filter(filter).toList())
+                .map(network -> network.servicesNamed(query.service()).stream().filter(filter).toList())
                 .filter(members -> !members.isEmpty())
                 .findFirst()
                 .orElse(List.of());
@@ -141,33 +141,33 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> tasks, Se
      * Handles a name outside the cluster. A caller with only internal networks gets no forwarding, because queries
      * could leak data.
      */
-    private DnsResult otherwise(String asker, Caller caller) {
+    private DnsResult resolveExternal(String clientAddress, Caller caller) {
         return !caller.localGateway && caller.networks.stream().allMatch(NetworkZone::internal)
-                ? new DnsResult.Unknown()
-                : new DnsResult.Elsewhere(servers.getOrDefault(asker, List.of()));
+                ? new DnsResult.NotFound()
+                : new DnsResult.Forward(servers.getOrDefault(clientAddress, List.of()));
     }
 
     /**
      * Identifies the client. A standalone container that has just started, or a task that is stopping on another node,
      * is matched by its subnet alone.
      */
-    private Caller caller(String asker) {
-        Caller known = tasks.get(asker);
+    private Caller caller(String clientAddress) {
+        Caller known = callers.get(clientAddress);
         return known != null
                 ? known
-                : new Caller(AddressRange.parse(asker).stream()
+                : new Caller(AddressRange.parse(clientAddress).stream()
                         .flatMap(address -> networks.stream().filter(network -> network.range().contains(address)))
                         .toList(), "", false);
     }
 
     /** True if the address is in the mesh or in one of the cluster's networks. */
-    boolean isOurs(AddressRange address) {
+    boolean isClusterAddress(AddressRange address) {
         return mesh.filter(range -> range.contains(address)).isPresent()
                 || networks.stream().anyMatch(network -> network.range().contains(address));
     }
 
-    private static Optional<AddressRange> reversed(String name) {
-        Matcher matcher = REVERSE.matcher(name);
+    private static Optional<AddressRange> parseReverseName(String name) {
+        Matcher matcher = REVERSE_NAME.matcher(name);
         return matcher.matches()
                 ? AddressRange.parse(matcher.replaceFirst("$4.$3.$2.$1"))
                 : Optional.empty();

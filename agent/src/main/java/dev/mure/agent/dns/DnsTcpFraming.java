@@ -7,12 +7,12 @@ import io.netty.handler.codec.LengthFieldPrepender;
 /** Framing of DNS over TCP: each message is prefixed with its length. */
 final class DnsTcpFraming {
 
-    private static final int LENGTH = 2;
+    private static final int LENGTH_BYTES = 2;
 
     private DnsTcpFraming() {}
 
-    static void add(ChannelPipeline pipeline) {
-        pipeline.addLast(new LengthFieldBasedFrameDecoder(DnsRequest.TCP_LIMIT + LENGTH, 0, LENGTH, 0, LENGTH),
-                new LengthFieldPrepender(LENGTH));
+    static void addTo(ChannelPipeline pipeline) {
+        pipeline.addLast(new LengthFieldBasedFrameDecoder(DnsRequest.MAX_TCP_BYTES + LENGTH_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES),
+                new LengthFieldPrepender(LENGTH_BYTES));
     }
 }

@@ -19,7 +19,7 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
     private static final Logger log = LoggerFactory.getLogger(HostResolvers.class);
 
     private final Path file;
-    private List<InetSocketAddress> known = List.of();
+    private List<InetSocketAddress> cached = List.of();
 
     HostResolvers(Path file) {
         this.file = file;
@@ -29,15 +29,15 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
     @Override
     public synchronized List<InetSocketAddress> get() {
         try {
-            List<InetSocketAddress> now = parse(Files.readString(file, StandardCharsets.ISO_8859_1));
-            if (!now.equals(known)) {
-                log.info("Names of others are asked of {}", now);
-                known = now;
+            List<InetSocketAddress> parsed = parse(Files.readString(file, StandardCharsets.ISO_8859_1));
+            if (!parsed.equals(cached)) {
+                log.info("Names of others are asked of {}", parsed);
+                cached = parsed;
             }
         } catch (IOException e) {
             log.debug("{} can't be read", file, e);
         }
-        return known;
+        return cached;
     }
 
     /** Returns the host's IPv4 name servers that a container can reach; with systemd-resolved, its upstream servers. */
@@ -62,13 +62,13 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
 
     static List<InetSocketAddress> parse(String text) {
         return text.lines().map(line -> line.strip().split("\\s+"))
-                .filter(words -> words.length > 1 && words[0].equals("nameserver"))
-                .flatMap(words -> address(words[1]))
+                .filter(fields -> fields.length > 1 && fields[0].equals("nameserver"))
+                .flatMap(fields -> parseAddress(fields[1]))
                 .map(address -> new InetSocketAddress(address, DnsServer.PORT))
                 .toList();
     }
 
-    private static Stream<InetAddress> address(String text) {
+    private static Stream<InetAddress> parseAddress(String text) {
         try {
             return Stream.of(InetAddress.ofLiteral(text));
         } catch (IllegalArgumentException e) {

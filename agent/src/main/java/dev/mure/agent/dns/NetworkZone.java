@@ -61,14 +61,14 @@ record NetworkZone(String id, AddressRange range, boolean internal, Map<String, 
     /** Builds the zone of a network; empty if the network has no subnet. */
     static Optional<NetworkZone> of(MeshNetwork network, Collection<Route> routes) {
         return AddressRange.parse(network.getNetwork().getSubnet()).map(range -> {
-            NetworkZone names = new NetworkZone(network.getId(), range, network.getNetwork().getInternal(),
+            NetworkZone zone = new NetworkZone(network.getId(), range, network.getNetwork().getInternal(),
                     new HashMap<>(), new HashMap<>(), new HashMap<>());
-            routes.forEach(names::add);
-            return names;
+            routes.forEach(zone::add);
+            return zone;
         });
     }
 
-    List<Member> named(String name) {
+    List<Member> servicesNamed(String name) {
         return services.getOrDefault(name, List.of());
     }
 

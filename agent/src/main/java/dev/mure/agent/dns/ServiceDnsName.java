@@ -24,15 +24,15 @@ record ServiceDnsName(Kind kind, String service, String slot, String taskId) {
     private static final Pattern TASK = Pattern.compile("(.+)\\.(\\d+)\\.([^.]+)");
 
     /** Returns all interpretations, the literal one first, because an alias may contain dots. */
-    static List<ServiceDnsName> of(String name) {
-        List<ServiceDnsName> readings = new ArrayList<>(List.of(new ServiceDnsName(Kind.SERVICE, name, "", "")));
+    static List<ServiceDnsName> parse(String name) {
+        List<ServiceDnsName> candidates = new ArrayList<>(List.of(new ServiceDnsName(Kind.SERVICE, name, "", "")));
         if (name.startsWith(TASKS)) {
-            readings.add(new ServiceDnsName(Kind.TASKS, name.substring(TASKS.length()), "", ""));
+            candidates.add(new ServiceDnsName(Kind.TASKS, name.substring(TASKS.length()), "", ""));
         }
         Stream.of(SLOT.matcher(name), TASK.matcher(name)).filter(Matcher::matches)
-                .forEach(found -> readings.add(
-                        new ServiceDnsName(Kind.SLOT, found.group(1), found.group(2), found.group(3))));
-        return readings;
+                .forEach(matcher -> candidates.add(
+                        new ServiceDnsName(Kind.SLOT, matcher.group(1), matcher.group(2), matcher.group(3))));
+        return candidates;
     }
 
     boolean matches(RouteTarget task) {

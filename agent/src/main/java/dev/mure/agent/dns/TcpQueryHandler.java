@@ -22,7 +22,7 @@ final class TcpQueryHandler extends ChannelInitializer<Channel> {
     private static final Logger log = LoggerFactory.getLogger(TcpQueryHandler.class);
 
     private static final int MAX_CONNECTIONS = 1_000;
-    private static final int IDLE_SECONDS = 10;
+    private static final int IDLE_TIMEOUT_SECONDS = 10;
 
     private final DnsResolver resolver;
     private final AtomicInteger connections = new AtomicInteger();
@@ -38,22 +38,22 @@ final class TcpQueryHandler extends ChannelInitializer<Channel> {
             var _ = channel.close();
             return;
         }
-        channel.pipeline().addLast(new ReadTimeoutHandler(IDLE_SECONDS, TimeUnit.SECONDS));
-        DnsTcpFraming.add(channel.pipeline());
-        channel.pipeline().addLast(new Questions());
+        channel.pipeline().addLast(new ReadTimeoutHandler(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        DnsTcpFraming.addTo(channel.pipeline());
+        channel.pipeline().addLast(new ConnectionHandler());
     }
 
-    private final class Questions extends SimpleChannelInboundHandler<ByteBuf> {
+    private final class ConnectionHandler extends SimpleChannelInboundHandler<ByteBuf> {
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, ByteBuf question) {
+        protected void channelRead0(ChannelHandlerContext context, ByteBuf query) {
             if (!context.channel().isWritable()) { // A client that keeps sending queries without reading the responses would exhaust memory.
                 var _ = context.close();
                 return;
             }
-            resolver.answer(context.channel().eventLoop(), (InetSocketAddress) context.channel().remoteAddress(),
-                    ByteBufUtil.getBytes(question), true, answer -> {
-                        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(answer));
+            resolver.resolve(context.channel().eventLoop(), (InetSocketAddress) context.channel().remoteAddress(),
+                    ByteBufUtil.getBytes(query), true, response -> {
+                        var _ = context.writeAndFlush(Unpooled.wrappedBuffer(response));
                     });
         }
 

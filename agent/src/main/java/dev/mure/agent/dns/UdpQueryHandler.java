@@ -24,9 +24,9 @@ final class UdpQueryHandler extends SimpleChannelInboundHandler<DatagramPacket> 
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
-        InetSocketAddress asker = packet.sender();
-        resolver.answer(context.channel().eventLoop(), asker, ByteBufUtil.getBytes(packet.content()), false, answer -> {
-            var _ = context.writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(answer), asker));
+        InetSocketAddress client = packet.sender();
+        resolver.resolve(context.channel().eventLoop(), client, ByteBufUtil.getBytes(packet.content()), false, response -> {
+            var _ = context.writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(response), client));
         });
     }
 

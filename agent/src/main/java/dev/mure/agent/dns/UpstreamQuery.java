@@ -33,24 +33,24 @@ final class UpstreamQuery {
         this.query = query;
         Bootstrap bootstrap = new Bootstrap().group(loop).handler(new ChannelInitializer<Channel>() {
             @Override
-            protected void initChannel(Channel made) {
+            protected void initChannel(Channel newChannel) {
                 if (tcp) {
-                    DnsTcpFraming.add(made.pipeline());
+                    DnsTcpFraming.addTo(newChannel.pipeline());
                 }
-                made.pipeline().addLast(new Answers());
+                newChannel.pipeline().addLast(new ResponseHandler());
             }
         });
         ChannelFuture connected = tcp
                 ? bootstrap.channel(NioSocketChannel.class).connect(server)
                 : bootstrap.channel(NioDatagramChannel.class)
-                        .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(DnsRequest.TCP_LIMIT))
+                        .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(DnsRequest.MAX_TCP_BYTES))
                         .connect(server);
         channel = connected.channel();
-        connected.addListener(done -> {
-            if (done.isSuccess()) {
+        connected.addListener(future -> {
+            if (future.isSuccess()) {
                 var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(query));
             } else {
-                response.completeExceptionally(done.cause());
+                response.completeExceptionally(future.cause());
             }
         });
     }
@@ -64,13 +64,13 @@ final class UpstreamQuery {
         var _ = channel.close();
     }
 
-    private final class Answers extends SimpleChannelInboundHandler<Object> {
+    private final class ResponseHandler extends SimpleChannelInboundHandler<Object> {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, Object message) {
             ByteBuf content = message instanceof ByteBufHolder packet ? packet.content() : (ByteBuf) message;
             byte[] bytes = ByteBufUtil.getBytes(content);
-            if (DnsRequest.isResponse(bytes, query)) {
+            if (DnsRequest.isResponseTo(bytes, query)) {
                 response.complete(bytes);
                 var _ = context.close();
             }

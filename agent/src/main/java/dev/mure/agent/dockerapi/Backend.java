@@ -24,8 +24,8 @@ import java.util.function.Supplier;
  * @param unreachableMessage the error message for a failed connection
  * @param timeoutMessage the error message for a timeout of the given length
  */
-record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Supplier<String> unreachable,
-        Function<String, String> timedOut) {
+record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Supplier<String> unreachableMessage,
+        Function<String, String> timeoutMessage) {
 
     /** Maximum size of a buffered response. A list of 5,000 containers takes about a third of it. */
     private static final int MAX_BODY_BYTES = 32 << 20;
@@ -45,20 +45,20 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     }
 
     static Backend engine(EventLoopGroup loop, Optional<Path> socket) {
-        String unreachable = socket.map(path -> "the container engine at " + path + " does not answer: is it started?")
+        String unreachableMessage = socket.map(path -> "the container engine at " + path + " does not answer: is it started?")
                 .orElse("this node has no container engine of its own: its tasks are plain processes, or on another"
                         + " machine");
-        return new Backend(loop, socket, BlockingChannel.NO_TIMEOUT, () -> unreachable, _ -> unreachable);
+        return new Backend(loop, socket, BlockingChannel.NO_TIMEOUT, () -> unreachableMessage, _ -> unreachableMessage);
     }
 
     static Backend manager(EventLoopGroup loop, LocalNode node, Duration timeout) {
-        return new Backend(loop, node.managerSocket(), timeout, node::whyNoManager,
+        return new Backend(loop, node.managerSocket(), timeout, node::noManagerMessage,
                 waited -> "the manager of this node did not respond within " + waited
                         + ": it hangs, or too few managers are online to elect a leader; see 'mure swarm status'");
     }
 
-    Backend withTimeout(Duration other) {
-        return new Backend(loop, socket, other, unreachable, timedOut);
+    Backend withTimeout(Duration newTimeout) {
+        return new Backend(loop, socket, newTimeout, unreachableMessage, timeoutMessage);
     }
 
     /** Sends a request on a new connection and reads the whole response. */
@@ -66,7 +66,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
         try (Exchange exchange = open(request)) {
             return exchange.readAll();
         } catch (IOException e) {
-            throw failure(e);
+            throw toApiException(e);
         }
     }
 
@@ -76,7 +76,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
         try {
             return send(request, channel);
         } catch (IOException e) {
-            throw failure(e);
+            throw toApiException(e);
         }
     }
 
@@ -93,7 +93,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     }
 
     BlockingChannel connect(ChannelHandler codec) throws ApiException {
-        Path path = socket.orElseThrow(() -> ApiException.unavailable(unreachable.get()));
+        Path path = socket.orElseThrow(() -> ApiException.unavailable(unreachableMessage.get()));
         EpollDomainSocketChannel channel = new EpollDomainSocketChannel();
         BlockingChannel blocking = new BlockingChannel(channel, codec);
         try {
@@ -102,17 +102,17 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
             return blocking;
         } catch (IOException e) {
             blocking.close();
-            throw failure(e);
+            throw toApiException(e);
         }
     }
 
-    ApiException failure(IOException cause) {
+    ApiException toApiException(IOException cause) {
         return switch (cause) {
-            case ApiException known -> known;
-            case SocketTimeoutException _ -> ApiException.unavailable(timedOut.apply(GoDuration.print(timeout)));
+            case ApiException apiException -> apiException;
+            case SocketTimeoutException _ -> ApiException.unavailable(timeoutMessage.apply(GoDuration.format(timeout)));
             case BlockingChannel.MalformedException _ -> ApiException
                     .unavailable("unreadable response from " + socket.orElseThrow() + ": " + cause.getMessage());
-            default -> ApiException.unavailable(unreachable.get());
+            default -> ApiException.unavailable(unreachableMessage.get());
         };
     }
 }

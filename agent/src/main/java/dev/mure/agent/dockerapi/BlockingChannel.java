@@ -71,7 +71,7 @@ final class BlockingChannel implements AutoCloseable {
         this.channel = channel;
         // A failed write must not discard what the peer sent before it stopped reading.
         channel.config().setAllowHalfClosure(true).setAutoRead(false).setAutoClose(false);
-        channel.pipeline().addLast(codec).addLast(new Receiver());
+        channel.pipeline().addLast(codec).addLast(new InboundHandler());
     }
 
     /** Sets the timeout of each subsequent read and write. */
@@ -98,28 +98,28 @@ final class BlockingChannel implements AutoCloseable {
         return next instanceof byte[] content ? Optional.of(content) : Optional.empty();
     }
 
-    byte[] readBody(int limit) throws IOException {
+    byte[] readBody(int maxBytes) throws IOException {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        for (Optional<byte[]> part = readContent(); part.isPresent(); part = readContent()) {
-            body.write(part.get());
-            if (body.size() > limit) {
-                throw new MalformedException("the body is larger than " + limit + " bytes");
+        for (Optional<byte[]> chunk = readContent(); chunk.isPresent(); chunk = readContent()) {
+            body.write(chunk.get());
+            if (body.size() > maxBytes) {
+                throw new MalformedException("the body is larger than " + maxBytes + " bytes");
             }
         }
         return body.toByteArray();
     }
 
     /** Copies undecoded bytes to the other channel until the end of input, then half-closes that channel. */
-    void transferTo(BlockingChannel other) throws IOException {
+    void transferTo(BlockingChannel target) throws IOException {
         for (Object next = take(); next != Marker.END_OF_INPUT; next = take()) {
             if (next instanceof byte[] bytes) {
-                other.writeRaw(bytes);
+                target.writeRaw(bytes);
             }
         }
         try {
-            other.await(other.channel.shutdownOutput());
+            target.await(target.channel.shutdownOutput());
         } catch (RejectedExecutionException e) {
-            throw shutDown(e);
+            throw shutdownException(e);
         }
     }
 
@@ -142,7 +142,7 @@ final class BlockingChannel implements AutoCloseable {
                 throw new SocketTimeoutException();
             }
         } catch (InterruptedException e) {
-            throw interrupted();
+            throw interruptedException();
         }
         if (!operation.isSuccess()) {
             throw new IOException(operation.cause());
@@ -157,7 +157,7 @@ final class BlockingChannel implements AutoCloseable {
         try {
             next = inbound.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
-            throw interrupted();
+            throw interruptedException();
         }
         if (next == null) {
             throw new SocketTimeoutException();
@@ -179,11 +179,11 @@ final class BlockingChannel implements AutoCloseable {
                 }
             });
         } catch (RejectedExecutionException e) {
-            throw shutDown(e);
+            throw shutdownException(e);
         }
     }
 
-    private static IOException shutDown(RejectedExecutionException cause) {
+    private static IOException shutdownException(RejectedExecutionException cause) {
         return new IOException("the proxy has shut down", cause);
     }
 
@@ -191,7 +191,7 @@ final class BlockingChannel implements AutoCloseable {
      * Converts an interrupt, which cancels the request of a disconnected client, to an exception, and restores the
      * thread's interrupt flag.
      */
-    static InterruptedIOException interrupted() {
+    static InterruptedIOException interruptedException() {
         Thread.currentThread().interrupt();
         return new InterruptedIOException("the request was cancelled");
     }
@@ -201,7 +201,7 @@ final class BlockingChannel implements AutoCloseable {
         var _ = channel.close();
     }
 
-    private final class Receiver extends ChannelInboundHandlerAdapter {
+    private final class InboundHandler extends ChannelInboundHandlerAdapter {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {

@@ -35,7 +35,7 @@ final class ClientConnection {
 
     private final BlockingChannel channel;
     private final CompletableFuture<Void> shutdown = new CompletableFuture<>();
-    private Optional<HttpRequest> current = Optional.empty();
+    private Optional<HttpRequest> currentRequest = Optional.empty();
     private boolean keepAlive = true;
     private boolean responding;
     /** True between a response and the next request. */
@@ -50,7 +50,7 @@ final class ClientConnection {
      * follow.
      */
     Optional<ProxyRequest> readRequest() throws IOException {
-        idle = current.isPresent();
+        idle = currentRequest.isPresent();
         if (!keepAlive || (idle && shutdown.isDone())) {
             return Optional.empty();
         }
@@ -58,13 +58,13 @@ final class ClientConnection {
         keepAlive = false;
         responding = false;
         try {
-            current = channel.readHead().map(HttpRequest.class::cast);
+            currentRequest = channel.readHead().map(HttpRequest.class::cast);
             idle = false;
-            if (current.isEmpty()) {
+            if (currentRequest.isEmpty()) {
                 return Optional.empty();
             }
-            ProxyRequest request = ProxyRequest.of(current.get());
-            return Optional.of(RequestRoute.of(request) == RequestRoute.ENGINE ? request : request.withBody(readBody(current.get())));
+            ProxyRequest request = ProxyRequest.of(currentRequest.get());
+            return Optional.of(RequestRoute.of(request) == RequestRoute.ENGINE ? request : request.withBody(readBody(currentRequest.get())));
         } catch (BlockingChannel.MalformedException e) {
             throw new ApiException(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request: " + e.getMessage());
         }
@@ -84,7 +84,7 @@ final class ClientConnection {
 
     void respond(ProxyResponse response) throws IOException {
         byte[] body = response.body().getBytes(StandardCharsets.UTF_8);
-        boolean headOnly = current.filter(request -> request.method().equals(HttpMethod.HEAD)).isPresent();
+        boolean headOnly = currentRequest.filter(request -> request.method().equals(HttpMethod.HEAD)).isPresent();
         FullHttpResponse message = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, response.status(),
                 headOnly ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body));
         message.headers().set(response.headers()).remove(HttpHeaderNames.TRANSFER_ENCODING)
@@ -108,7 +108,7 @@ final class ClientConnection {
             keepAlive = false;
             // docker-py treats a stream that is not chunked as an error.
             HttpUtil.setTransferEncodingChunked(head,
-                    current.orElseThrow().protocolVersion().equals(HttpVersion.HTTP_1_1));
+                    currentRequest.orElseThrow().protocolVersion().equals(HttpVersion.HTTP_1_1));
         }
         writeHead(head);
     }
@@ -146,7 +146,7 @@ final class ClientConnection {
             engine.transferTo(channel);
             boolean _ = upload.join(LINGER);
         } catch (InterruptedException e) {
-            throw BlockingChannel.interrupted();
+            throw BlockingChannel.interruptedException();
         }
     }
 
@@ -159,7 +159,7 @@ final class ClientConnection {
     }
 
     /** Registers a callback that terminates a streaming response when the agent exits. */
-    void onShutdown(Runnable action) {
-        var _ = shutdown.thenRun(action);
+    void onShutdown(Runnable callback) {
+        var _ = shutdown.thenRun(callback);
     }
 }

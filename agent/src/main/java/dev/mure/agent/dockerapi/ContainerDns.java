@@ -16,8 +16,8 @@ import java.util.stream.Stream;
  */
 final class ContainerDns {
 
-    private static final String SERVERS = "Dns";
-    private static final String OPTIONS = "DnsOptions";
+    private static final String SERVERS_FIELD = "Dns";
+    private static final String OPTIONS_FIELD = "DnsOptions";
     /**
      * The resolver's default. Setting it overrides the host's {@code ndots} option, with which engines do not forward
      * short names.
@@ -29,7 +29,7 @@ final class ContainerDns {
 
     /** True if a container create request sets no name servers and references a user-defined network. */
     static boolean isCandidate(JsonObject container) {
-        return strings(JsonFields.object(container, "HostConfig"), SERVERS).isEmpty() && !networks(container).isEmpty();
+        return strings(JsonFields.object(container, "HostConfig"), SERVERS_FIELD).isEmpty() && !networks(container).isEmpty();
     }
 
     /**
@@ -38,7 +38,7 @@ final class ContainerDns {
      *
      * @param fallback name servers that take over if the container is disconnected from that network
      */
-    static void add(JsonObject container, EngineNetworks engine, Supplier<List<String>> fallback) {
+    static void inject(JsonObject container, EngineNetworks engine, Supplier<List<String>> fallback) {
         Optional<String> gateway = networks(container).stream()
                 .flatMap(name -> engine.bridges().stream().filter(bridge -> bridge.isNamedBy(name)))
                 .flatMap(ContainerDns::gateways)
@@ -46,36 +46,36 @@ final class ContainerDns {
         if (gateway.isEmpty()) {
             return;
         }
-        JsonObject host = JsonFields.object(container, "HostConfig");
-        host.add(SERVERS, array(Stream.concat(gateway.stream(), fallback.get().stream()).limit(MAX_SERVERS).toList()));
-        if (strings(host, OPTIONS).isEmpty()) {
-            host.add(OPTIONS, array(NEUTRAL_OPTIONS));
+        JsonObject hostConfig = JsonFields.object(container, "HostConfig");
+        hostConfig.add(SERVERS_FIELD, toJsonArray(Stream.concat(gateway.stream(), fallback.get().stream()).limit(MAX_SERVERS).toList()));
+        if (strings(hostConfig, OPTIONS_FIELD).isEmpty()) {
+            hostConfig.add(OPTIONS_FIELD, toJsonArray(NEUTRAL_OPTIONS));
         }
-        container.add("HostConfig", host);
+        container.add("HostConfig", hostConfig);
     }
 
     /** A cheap pre-check that avoids parsing the response. */
-    static boolean mayHaveServers(String inspected) {
-        return inspected.contains("\"" + SERVERS + "\":[\"");
+    static boolean mayHaveServers(String inspectBody) {
+        return inspectBody.contains("\"" + SERVERS_FIELD + "\":[\"");
     }
 
     /**
      * Removes the settings made by {@link #inject} from an inspect response; otherwise Terraform would detect drift and
      * replace the container.
      */
-    static String hide(String inspected, EngineNetworks engine) {
+    static String hide(String inspectBody, EngineNetworks engine) {
         Set<String> gateways = engine.bridges().stream().flatMap(ContainerDns::gateways).collect(Collectors.toSet());
-        if (gateways.isEmpty() || !mayHaveServers(inspected)) {
-            return inspected;
+        if (gateways.isEmpty() || !mayHaveServers(inspectBody)) {
+            return inspectBody;
         }
-        JsonObject container = JsonFields.parseObject(inspected).orElseGet(JsonObject::new);
-        JsonObject host = JsonFields.object(container, "HostConfig");
-        if (strings(host, SERVERS).stream().limit(1).noneMatch(gateways::contains)) {
-            return inspected;
+        JsonObject container = JsonFields.parseObject(inspectBody).orElseGet(JsonObject::new);
+        JsonObject hostConfig = JsonFields.object(container, "HostConfig");
+        if (strings(hostConfig, SERVERS_FIELD).stream().limit(1).noneMatch(gateways::contains)) {
+            return inspectBody;
         }
-        host.add(SERVERS, new JsonArray());
-        if (strings(host, OPTIONS).equals(NEUTRAL_OPTIONS)) {
-            host.add(OPTIONS, new JsonArray());
+        hostConfig.add(SERVERS_FIELD, new JsonArray());
+        if (strings(hostConfig, OPTIONS_FIELD).equals(NEUTRAL_OPTIONS)) {
+            hostConfig.add(OPTIONS_FIELD, new JsonArray());
         }
         return container + "\n";
     }
@@ -96,11 +96,11 @@ final class ContainerDns {
 
     private static List<String> strings(JsonObject object, String field) {
         return object.get(field) instanceof JsonArray array
-                ? array.asList().stream().map(one -> one.isJsonPrimitive() ? one.getAsString() : "").toList()
+                ? array.asList().stream().map(element -> element.isJsonPrimitive() ? element.getAsString() : "").toList()
                 : List.of();
     }
 
-    private static JsonArray array(List<String> values) {
+    private static JsonArray toJsonArray(List<String> values) {
         JsonArray array = new JsonArray();
         values.forEach(array::add);
         return array;

@@ -22,34 +22,34 @@ final class ContainerHandler {
     private static final String TASK_LABEL = "com.docker.swarm.task.id";
 
     private final Backends backends;
-    private final Supplier<Path> socket;
+    private final Supplier<Path> proxySocket;
 
-    ContainerHandler(Backends backends, Supplier<Path> socket) {
+    ContainerHandler(Backends backends, Supplier<Path> proxySocket) {
         this.backends = backends;
-        this.socket = socket;
+        this.proxySocket = proxySocket;
     }
 
     ProxyResponse create(ProxyRequest request) throws IOException {
-        Optional<JsonObject> given = JsonFields.parseObject(request.text());
-        if (given.isEmpty()) {
+        Optional<JsonObject> original = JsonFields.parseObject(request.text());
+        if (original.isEmpty()) {
             return backends.engine().call(request);
         }
-        JsonObject container = given.get().deepCopy();
+        JsonObject container = original.get().deepCopy();
         resolveNetworks(container, new NetworkResolver(backends));
         if (ContainerDns.isCandidate(container)) {
-            ContainerDns.add(container, EngineNetworks.list(backends.engine()), HostResolvers::forContainers);
+            ContainerDns.inject(container, EngineNetworks.list(backends.engine()), HostResolvers::forContainers);
         }
-        replaceSocketMounts(container, socket);
-        return backends.engine().call(container.equals(given.get()) ? request : request.withText(container.toString()));
+        replaceSocketMounts(container, proxySocket);
+        return backends.engine().call(container.equals(original.get()) ? request : request.withText(container.toString()));
     }
 
     ProxyResponse list(ProxyRequest request) throws ApiException {
         FilterParameter filters = FilterParameter.of(request);
         Optional<Boolean> isTask = filters.flag(IS_TASK);
-        ProxyRequest forEngine = isTask.isEmpty() ? request : filters.without(IS_TASK).applyTo(request);
+        ProxyRequest engineRequest = isTask.isEmpty() ? request : filters.without(IS_TASK).applyTo(request);
         ProxyResponse response = inspect(filters.get("network").isEmpty()
-                ? forEngine
-                : EngineNetworks.list(backends.engine()).withBridgesInFilter(forEngine));
+                ? engineRequest
+                : EngineNetworks.list(backends.engine()).withBridgesInFilter(engineRequest));
         if (isTask.isEmpty()) {
             return response;
         }
@@ -63,7 +63,7 @@ final class ContainerHandler {
 
     ProxyResponse inspect(ProxyRequest request) throws ApiException {
         ProxyResponse response = backends.engine().call(request);
-        if (!EngineNetworks.mentionsId(response.body(), NETWORK_ID) && !ContainerDns.mayHaveServers(response.body())) {
+        if (!EngineNetworks.containsEngineId(response.body(), NETWORK_ID) && !ContainerDns.mayHaveServers(response.body())) {
             return response;
         }
         EngineNetworks networks = EngineNetworks.list(backends.engine());
@@ -105,21 +105,21 @@ final class ContainerHandler {
     }
 
     /** Replaces mounts of the engine's socket with the proxy's socket. */
-    static void replaceSocketMounts(JsonObject container, Supplier<Path> socket) {
-        JsonObject host = JsonFields.object(container, "HostConfig");
-        if (host.get("Binds") instanceof JsonArray binds) {
+    static void replaceSocketMounts(JsonObject container, Supplier<Path> proxySocket) {
+        JsonObject hostConfig = JsonFields.object(container, "HostConfig");
+        if (hostConfig.get("Binds") instanceof JsonArray binds) {
             for (int i = 0; i < binds.size(); i++) {
                 String[] bind =
-                        binds.get(i) instanceof JsonPrimitive text ? text.getAsString().split(":", 2) : new String[0];
-                if (bind.length > 1 && EngineSocket.isMeant(bind[0])) {
-                    binds.set(i, new JsonPrimitive(socket.get() + ":" + bind[1]));
+                        binds.get(i) instanceof JsonPrimitive primitive ? primitive.getAsString().split(":", 2) : new String[0];
+                if (bind.length > 1 && EngineSocket.isStandardPath(bind[0])) {
+                    binds.set(i, new JsonPrimitive(proxySocket.get() + ":" + bind[1]));
                 }
             }
         }
-        for (JsonObject mount : JsonFields.objects(host, "Mounts")) {
+        for (JsonObject mount : JsonFields.objects(hostConfig, "Mounts")) {
             if (JsonFields.string(mount, "Type").equals("bind")
-                    && EngineSocket.isMeant(JsonFields.string(mount, "Source"))) {
-                mount.addProperty("Source", socket.get().toString());
+                    && EngineSocket.isStandardPath(JsonFields.string(mount, "Source"))) {
+                mount.addProperty("Source", proxySocket.get().toString());
             }
         }
     }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 public final class DockerSocket {
 
     /** The file name in the data directory of a manually started agent. */
-    public static final String NAME = "docker.sock";
+    public static final String FILE_NAME = "docker.sock";
 
     /** Clients queue in the backlog while no agent is accepting. */
     static final int BACKLOG = 4_096;
@@ -34,12 +34,12 @@ public final class DockerSocket {
     private final Path path;
     /** Open until the process exits. */
     private final Socket socket;
-    private boolean kept;
+    private boolean hasHolder;
 
-    private DockerSocket(Path path, Socket socket, boolean kept) {
+    private DockerSocket(Path path, Socket socket, boolean hasHolder) {
         this.path = path;
         this.socket = socket;
-        this.kept = kept;
+        this.hasHolder = hasHolder;
     }
 
     /**
@@ -60,7 +60,7 @@ public final class DockerSocket {
             }
             return new DockerSocket(Path.of(address.path()), inherited, true);
         }
-        Path path = directory.resolve(NAME);
+        Path path = directory.resolve(FILE_NAME);
         if (path.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
             throw new IOException("the path of " + path + " is longer than " + MAX_PATH_BYTES + " characters");
         }
@@ -89,11 +89,11 @@ public final class DockerSocket {
     }
 
     /** Returns the path for a container to mount, and ensures that the socket outlives this agent. */
-    public synchronized Path forContainer() {
-        if (!kept) {
+    public synchronized Path pathForContainer() {
+        if (!hasHolder) {
             try {
                 SocketHolder.start(path, socket);
-                kept = true;
+                hasHolder = true;
             } catch (IOException e) {
                 log.warn("Cannot start the keeper of {}; containers lose the socket when this agent exits: {}", path,
                         e.getMessage());

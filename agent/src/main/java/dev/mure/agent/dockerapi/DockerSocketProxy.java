@@ -40,7 +40,7 @@ public final class DockerSocketProxy implements AutoCloseable {
     private final Optional<Path> engine;
     private final Path dataDir;
     private final ProxyTimeouts timeouts;
-    private final ConnectionLimiter slots = new ConnectionLimiter(MAX_CLIENTS);
+    private final ConnectionLimiter limiter = new ConnectionLimiter(MAX_CLIENTS);
     private final Set<ClientConnection> clients = ConcurrentHashMap.newKeySet();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1,
             new DefaultThreadFactory("docker-socket", true), EpollIoHandler.newFactory());
@@ -91,10 +91,10 @@ public final class DockerSocketProxy implements AutoCloseable {
 
     private void copyPermissions(Path engineSocket) {
         try {
-            var wanted = Files.getFileAttributeView(engineSocket, PosixFileAttributeView.class).readAttributes();
-            var own = Files.getFileAttributeView(socket.path(), PosixFileAttributeView.class);
-            own.setGroup(wanted.group());
-            own.setPermissions(wanted.permissions());
+            var engineAttributes = Files.getFileAttributeView(engineSocket, PosixFileAttributeView.class).readAttributes();
+            var socketAttributes = Files.getFileAttributeView(socket.path(), PosixFileAttributeView.class);
+            socketAttributes.setGroup(engineAttributes.group());
+            socketAttributes.setPermissions(engineAttributes.permissions());
         } catch (IOException e) {
             log.warn("Only root may use {} until the agent is started again: {} is not there", socket.path(),
                     engineSocket);
@@ -114,11 +114,11 @@ public final class DockerSocketProxy implements AutoCloseable {
             EpollDomainSocketChannel channel = (EpollDomainSocketChannel) accepted;
             BlockingChannel blocking = new BlockingChannel(channel, new HttpResponseEncoder(), new RequestDecoder());
             var _ = loop.register(channel);
-            if (!slots.begin()) {
+            if (!limiter.tryAcquire()) {
                 blocking.close();
                 return;
             }
-            slots.found();
+            limiter.onConnectFinished();
             ClientConnection client = new ClientConnection(blocking);
             clients.add(client);
             Thread thread = Thread.ofVirtual().name("docker-client").start(() -> serve(client, blocking));
@@ -126,13 +126,13 @@ public final class DockerSocketProxy implements AutoCloseable {
         }
 
         private void serve(ClientConnection client, BlockingChannel channel) {
-            try (channel; var dispatcher = new RequestDispatcher(client, backends, socket::forContainer)) {
+            try (channel; var dispatcher = new RequestDispatcher(client, backends, socket::pathForContainer)) {
                 dispatcher.run();
             } catch (IOException e) {
                 log.debug("Docker client disconnected", e);
             } finally {
                 clients.remove(client);
-                slots.end();
+                limiter.release();
             }
         }
 
@@ -150,7 +150,7 @@ public final class DockerSocketProxy implements AutoCloseable {
 
     /** Returns the number of connected clients. */
     int clientCount() {
-        return slots.open();
+        return limiter.openCount();
     }
 
     /**
@@ -166,7 +166,7 @@ public final class DockerSocketProxy implements AutoCloseable {
     /** Waits at most for the timeout for the remaining clients to finish, then disconnects them. */
     public void awaitTermination(Duration timeout) throws InterruptedException {
         try {
-            slots.awaitEnd(timeout);
+            limiter.awaitDrained(timeout);
         } finally {
             var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         }

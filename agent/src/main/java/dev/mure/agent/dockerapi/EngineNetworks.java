@@ -30,16 +30,16 @@ record EngineNetworks(List<EngineNetwork> all) {
 
         /** Returns the id of the overlay network that this bridge belongs to; empty for any other network. */
         String clusterId() {
-            return JsonFields.string(JsonFields.object(json, "Labels"), NodeNetworks.LABEL);
+            return JsonFields.string(JsonFields.object(json, "Labels"), NodeNetworks.NETWORK_ID_LABEL);
         }
 
-        boolean isBridgeOfOverlay() {
+        boolean isOverlayBridge() {
             return !clusterId().isEmpty();
         }
 
         /** False for the agent's bridges, and for the networks of a Docker Swarm that the engine itself is in. */
         boolean isLocal() {
-            return !isBridgeOfOverlay() && !isSwarmScoped(json);
+            return !isOverlayBridge() && !isSwarmScoped(json);
         }
 
         /** True for the networks that every engine has and that services may use. */
@@ -56,8 +56,8 @@ record EngineNetworks(List<EngineNetwork> all) {
         return of(engine.call(ProxyRequest.get("/networks")).orThrow());
     }
 
-    static EngineNetworks of(ProxyResponse list) {
-        return new EngineNetworks(JsonFields.objects(list.json()).stream().map(EngineNetwork::new).toList());
+    static EngineNetworks of(ProxyResponse response) {
+        return new EngineNetworks(JsonFields.objects(response.json()).stream().map(EngineNetwork::new).toList());
     }
 
     /**
@@ -69,12 +69,12 @@ record EngineNetworks(List<EngineNetwork> all) {
     }
 
     /** True if the JSON string contains the field with an engine id as its value. */
-    static boolean mentionsId(String text, String field) {
-        return Pattern.compile("\"" + field + "\"\\s*:\\s*\"" + ENGINE_ID + "\"").matcher(text).find();
+    static boolean containsEngineId(String body, String field) {
+        return Pattern.compile("\"" + field + "\"\\s*:\\s*\"" + ENGINE_ID + "\"").matcher(body).find();
     }
 
     List<EngineNetwork> bridges() {
-        return all.stream().filter(EngineNetwork::isBridgeOfOverlay).toList();
+        return all.stream().filter(EngineNetwork::isOverlayBridge).toList();
     }
 
     Optional<EngineNetwork> bridgeOf(String clusterId) {
@@ -89,9 +89,9 @@ record EngineNetworks(List<EngineNetwork> all) {
     /**
      * Replaces the ids of bridges in a response body with cluster ids. The ids are unique, so nothing else is affected.
      */
-    String withClusterIds(String text) {
+    String withClusterIds(String body) {
         Map<String, String> ids = clusterIds();
-        return ENGINE_ID.matcher(text)
+        return ENGINE_ID.matcher(body)
                 .replaceAll(id -> Matcher.quoteReplacement(ids.getOrDefault(id.group(), id.group())));
     }
 

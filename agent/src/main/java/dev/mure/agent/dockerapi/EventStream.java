@@ -46,23 +46,23 @@ final class EventStream {
     /** Streams events until either source ends, so that a client that reconnects with {@code since} misses nothing. */
     void serve(ProxyRequest request) throws IOException {
         FilterParameter filters = FilterParameter.of(request);
-        ProxyRequest toEngine = request.asGet();
+        ProxyRequest engineRequest = request.asGet();
         if (filters.allows("type", "network"::equals)) {
             EngineNetworks networks = EngineNetworks.list(backends.engine());
             clusterIds.putAll(networks.clusterIds());
-            toEngine = networks.withBridgesInFilter(toEngine);
+            engineRequest = networks.withBridgesInFilter(engineRequest);
         }
-        try (Exchange engine = open(backends.engine(), toEngine)) {
+        try (Exchange engine = open(backends.engine(), engineRequest)) {
             // Makes the client reconnect to the next agent instead of keeping this process alive.
             client.onShutdown(engine::close);
             if (backends.node().isManager() && includesCluster(filters)) {
                 try (Exchange manager = open(backends.managerForMerge(), request.asGet())) {
                     client.onShutdown(manager::close);
-                    begin();
+                    beginResponse();
                     merge(engine, manager, request.query("until").filter(until -> !until.isEmpty()).isPresent());
                 }
             } else {
-                begin();
+                beginResponse();
                 copyLines(engine, this::translate);
             }
             client.endResponse();
@@ -78,11 +78,11 @@ final class EventStream {
         try (exchange) {
             throw new ApiException(exchange.readAll());
         } catch (IOException e) {
-            throw backend.failure(e);
+            throw backend.toApiException(e);
         }
     }
 
-    private void begin() throws IOException {
+    private void beginResponse() throws IOException {
         client.beginResponse(HttpResponseStatus.OK, new DefaultHttpHeaders().set("Content-Type", "application/json"));
     }
 
@@ -90,7 +90,7 @@ final class EventStream {
      * @param finite true if both sources end by themselves
      */
     private void merge(Exchange engine, Exchange manager, boolean finite) throws IOException {
-        Thread cluster = Thread.ofVirtual().name("docker-cluster-events").start(() -> {
+        Thread clusterEventsThread = Thread.ofVirtual().name("docker-cluster-events").start(() -> {
             copyLines(manager, Optional::of);
             if (!finite) {
                 engine.close();
@@ -101,9 +101,9 @@ final class EventStream {
             manager.close();
         }
         try {
-            cluster.join();
+            clusterEventsThread.join();
         } catch (InterruptedException e) {
-            throw BlockingChannel.interrupted();
+            throw BlockingChannel.interruptedException();
         }
     }
 
@@ -112,8 +112,8 @@ final class EventStream {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         BlockingChannel channel = source.channel();
         try {
-            for (Optional<byte[]> part = channel.readContent(); part.isPresent(); part = channel.readContent()) {
-                for (byte next : part.get()) {
+            for (Optional<byte[]> chunk = channel.readContent(); chunk.isPresent(); chunk = channel.readContent()) {
+                for (byte next : chunk.get()) {
                     if (next != '\n') {
                         line.write(next);
                         continue;

@@ -24,20 +24,20 @@ final class FileDescriptors {
     private static final int SO_PEERCRED = 17;
 
     private static final Linker LINKER = Linker.nativeLinker();
-    private static final MethodHandle DUP = function("dup", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-    private static final MethodHandle DUP2 = function("dup2", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-    private static final MethodHandle CLOSE = function("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-    private static final MethodHandle FCNTL = function("fcntl",
+    private static final MethodHandle DUP = downcall("dup", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+    private static final MethodHandle DUP2 = downcall("dup2", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+    private static final MethodHandle CLOSE = downcall("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+    private static final MethodHandle FCNTL = downcall("fcntl",
             FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT), Linker.Option.firstVariadicArg(2));
-    private static final MethodHandle GETSOCKOPT = function("getsockopt",
+    private static final MethodHandle GETSOCKOPT = downcall("getsockopt",
             FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS));
-    private static final MethodHandle SYSCALL = function("syscall",
+    private static final MethodHandle SYSCALL = downcall("syscall",
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
             Linker.Option.firstVariadicArg(1));
 
     private FileDescriptors() {}
 
-    private static MethodHandle function(String name, FunctionDescriptor type, Linker.Option... options) {
+    private static MethodHandle downcall(String name, FunctionDescriptor type, Linker.Option... options) {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), type, options);
     }
 
@@ -50,7 +50,7 @@ final class FileDescriptors {
     }
 
     /** Returns the PID of the peer of a connected Unix socket. */
-    static long peerProcess(int descriptor) throws IOException {
+    static long peerPid(int descriptor) throws IOException {
         try (Arena arena = Arena.ofConfined()) {
             // struct ucred: pid, uid, gid.
             MemorySegment credentials = arena.allocate(JAVA_INT, 3);
@@ -65,29 +65,29 @@ final class FileDescriptors {
      * Starts a process with the descriptor as its standard input, because the JDK lets a child inherit only the three
      * standard descriptors.
      */
-    static synchronized void startWithInput(int descriptor, ProcessBuilder process) throws IOException {
+    static synchronized void startWithStdin(int descriptor, ProcessBuilder process) throws IOException {
         int original = duplicate(STDIN);
         try {
-            replaceInput(descriptor);
+            replaceStdin(descriptor);
             Process _ = process.redirectInput(ProcessBuilder.Redirect.INHERIT).start();
         } finally {
-            replaceInput(original);
+            replaceStdin(original);
             close(original);
         }
     }
 
     /** Duplicates a descriptor of another process into this one. */
     static int copyFrom(long process, int descriptor) throws IOException {
-        int handle = call("pidfd_open", () -> (int) (long) SYSCALL.invokeExact(PIDFD_OPEN, process, 0L, 0L));
+        int pidfd = call("pidfd_open", () -> (int) (long) SYSCALL.invokeExact(PIDFD_OPEN, process, 0L, 0L));
         try {
             return call("pidfd_getfd",
-                    () -> (int) (long) SYSCALL.invokeExact(PIDFD_GETFD, (long) handle, (long) descriptor, 0L));
+                    () -> (int) (long) SYSCALL.invokeExact(PIDFD_GETFD, (long) pidfd, (long) descriptor, 0L));
         } finally {
-            close(handle);
+            close(pidfd);
         }
     }
 
-    private static void replaceInput(int descriptor) throws IOException {
+    private static void replaceStdin(int descriptor) throws IOException {
         int _ = call("dup2", () -> (int) DUP2.invokeExact(descriptor, STDIN));
     }
 

@@ -19,9 +19,9 @@ record FilterParameter(Map<String, List<String>> values) {
 
     /** Parses both of Docker's encodings: sets as objects, and the legacy lists. */
     static FilterParameter of(ProxyRequest request) throws ApiException {
-        String text = request.query(PARAMETER).filter(given -> !given.isBlank() && !given.equals("null")).orElse("{}");
+        String json = request.query(PARAMETER).filter(filterValue -> !filterValue.isBlank() && !filterValue.equals("null")).orElse("{}");
         Map<String, List<String>> values = new LinkedHashMap<>();
-        for (Map.Entry<String, JsonElement> filter : JsonFields.parseObject(text).orElseThrow(FilterParameter::invalid)
+        for (Map.Entry<String, JsonElement> filter : JsonFields.parseObject(json).orElseThrow(FilterParameter::invalid)
                 .entrySet()) {
             if (filter.getValue() instanceof JsonObject set) {
                 values.put(filter.getKey(), List.copyOf(set.keySet()));
@@ -67,24 +67,24 @@ record FilterParameter(Map<String, List<String>> values) {
     }
 
     FilterParameter without(String key) {
-        Map<String, List<String>> others = new LinkedHashMap<>(values);
-        others.remove(key);
-        return new FilterParameter(others);
+        Map<String, List<String>> remaining = new LinkedHashMap<>(values);
+        remaining.remove(key);
+        return new FilterParameter(remaining);
     }
 
-    FilterParameter plus(String key, List<String> more) {
+    FilterParameter plus(String key, List<String> additional) {
         Map<String, List<String>> all = new LinkedHashMap<>(values);
         List<String> combined = new ArrayList<>(get(key));
-        combined.addAll(more);
+        combined.addAll(additional);
         all.put(key, combined);
         return new FilterParameter(all);
     }
 
     ProxyRequest applyTo(ProxyRequest request) {
         JsonObject filters = new JsonObject();
-        values.forEach((key, given) -> {
+        values.forEach((key, filterValue) -> {
             JsonObject set = new JsonObject();
-            given.forEach(value -> set.addProperty(value, true));
+            filterValue.forEach(value -> set.addProperty(value, true));
             filters.add(key, set);
         });
         return request.withQuery(PARAMETER, filters.toString());

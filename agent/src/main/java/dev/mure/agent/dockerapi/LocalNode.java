@@ -22,7 +22,7 @@ record LocalNode(Path dataDir, String id, String name, Supplier<String> address,
 
     /** True if the node is a manager, even while its manager process is down. */
     boolean isManager() {
-        return managerSocket().isPresent() || UnresponsiveManager.HERE.of(dataDir).isPresent();
+        return managerSocket().isPresent() || UnresponsiveManager.LOCAL.diagnose(dataDir).isPresent();
     }
 
     Optional<Path> managerSocket() {
@@ -30,8 +30,8 @@ record LocalNode(Path dataDir, String id, String name, Supplier<String> address,
     }
 
     /** Returns the error message for a request that cannot reach a manager on this node. */
-    String whyNoManager() {
-        return UnresponsiveManager.HERE.of(dataDir).map(why -> "This node is a swarm manager, and " + why)
+    String noManagerMessage() {
+        return UnresponsiveManager.LOCAL.diagnose(dataDir).map(reason -> "This node is a swarm manager, and " + reason)
                 .orElse(NOT_A_MANAGER);
     }
 

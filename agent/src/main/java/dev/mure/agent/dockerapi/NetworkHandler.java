@@ -46,7 +46,7 @@ final class NetworkHandler {
 
     /** A worker cannot determine whether a network is used on other nodes, so it reports none as dangling. */
     private List<JsonObject> listOnWorker(FilterParameter filters) throws ApiException {
-        return OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine)).stream()
+        return OverlayViews.visibleOnWorker(backends.overlays().mesh(), EngineNetworks.list(engine)).stream()
                 .map(OverlayViews::describe)
                 .filter(network -> OverlayViews.matches(network, filters)
                         && filters.allows("dangling", Set.of("0", "false")::contains))
@@ -55,26 +55,26 @@ final class NetworkHandler {
 
     ProxyResponse inspect(ProxyRequest request) throws ApiException {
         String scope = request.query("scope").orElse("");
-        Optional<EngineNetwork> found = lookUp(request);
-        if (isLocal(request, found) && !scope.equals(OverlayDescription.SCOPE)) {
+        Optional<EngineNetwork> engineNetwork = findInEngine(request);
+        if (isLocal(request, engineNetwork) && !scope.equals(OverlayDescription.SCOPE)) {
             return engine.call(request);
         }
         if (scope.equals("local")) {
-            return found.filter(EngineNetwork::isLocal).isPresent() ? engine.call(request) : notFound(request);
+            return engineNetwork.filter(EngineNetwork::isLocal).isPresent() ? engine.call(request) : notFound(request);
         }
-        ProxyResponse response = backends.node().isManager() ? callManager(request, found) : inspectOnWorker(request, found);
+        ProxyResponse response = backends.node().isManager() ? callManager(request, engineNetwork) : inspectOnWorker(request, engineNetwork);
         if (response.isSuccess()) {
             return response.withJson(withLocalState(response.json().getAsJsonObject()));
         }
-        return response.isNotFound() && scope.isEmpty() && found.filter(EngineNetwork::isLocal).isPresent()
+        return response.isNotFound() && scope.isEmpty() && engineNetwork.filter(EngineNetwork::isLocal).isPresent()
                 ? engine.call(request)
                 : response;
     }
 
-    private ProxyResponse inspectOnWorker(ProxyRequest request, Optional<EngineNetwork> found) throws ApiException {
-        List<MeshNetwork> shown = OverlayViews.onWorker(backends.overlays().mesh(), EngineNetworks.list(engine));
-        return OverlayNetworks.find(shown, reference(request))
-                .or(() -> found.flatMap(bridge -> OverlayNetworks.find(shown, bridge.clusterId())))
+    private ProxyResponse inspectOnWorker(ProxyRequest request, Optional<EngineNetwork> engineNetwork) throws ApiException {
+        List<MeshNetwork> visible = OverlayViews.visibleOnWorker(backends.overlays().mesh(), EngineNetworks.list(engine));
+        return OverlayNetworks.find(visible, reference(request))
+                .or(() -> engineNetwork.flatMap(bridge -> OverlayNetworks.find(visible, bridge.clusterId())))
                 .map(network -> ProxyResponse.json(HttpResponseStatus.OK, OverlayViews.describe(network)))
                 .orElseGet(() -> notFound(request));
     }
@@ -111,18 +111,18 @@ final class NetworkHandler {
     }
 
     ProxyResponse remove(ProxyRequest request) throws ApiException {
-        Optional<EngineNetwork> found = lookUp(request);
-        if (isLocal(request, found)) {
+        Optional<EngineNetwork> engineNetwork = findInEngine(request);
+        if (isLocal(request, engineNetwork)) {
             return engine.call(request);
         }
-        boolean isBridge = found.filter(EngineNetwork::isBridgeOfOverlay).isPresent();
+        boolean isBridge = engineNetwork.filter(EngineNetwork::isOverlayBridge).isPresent();
         if (backends.node().isManager()) {
-            ProxyResponse response = callManager(request, found);
-            return response.isNotFound() && found.isPresent() && !isBridge ? engine.call(request) : response;
+            ProxyResponse response = callManager(request, engineNetwork);
+            return response.isNotFound() && engineNetwork.isPresent() && !isBridge ? engine.call(request) : response;
         }
         if (isBridge || backends.overlays().mesh()
                 .flatMap(mesh -> OverlayNetworks.find(mesh.getNetworksList(), reference(request))).isPresent()) {
-            throw ApiException.unavailable(backends.node().whyNoManager());
+            throw ApiException.unavailable(backends.node().noManagerMessage());
         }
         return engine.call(request);
     }
@@ -153,25 +153,25 @@ final class NetworkHandler {
      * Replaces the ids of predefined networks in a service spec with their names. Clients copy these node-specific ids
      * from the network list.
      */
-    ProxyRequest namePredefinedNetworks(ProxyRequest service) {
-        if (!EngineNetworks.mentionsId(service.text(), "Target")) {
-            return service;
+    ProxyRequest namePredefinedNetworks(ProxyRequest request) {
+        if (!EngineNetworks.containsEngineId(request.text(), "Target")) {
+            return request;
         }
-        Optional<JsonObject> spec = JsonFields.parseObject(service.text());
+        Optional<JsonObject> spec = JsonFields.parseObject(request.text());
         try {
             EngineNetworks networks = EngineNetworks.list(engine.withTimeout(backends.timeouts().merge()));
-            spec.stream().flatMap(top -> List.of(top, JsonFields.object(top, "TaskTemplate")).stream())
+            spec.stream().flatMap(root -> List.of(root, JsonFields.object(root, "TaskTemplate")).stream())
                     .flatMap(holder -> JsonFields.objects(holder, "Networks").stream())
                     .forEach(attachment -> attachment.addProperty("Target",
                             networks.predefinedName(JsonFields.string(attachment, "Target"))));
         } catch (ApiException e) {
-            return service; // The manager reports the unknown network.
+            return request; // The manager reports the unknown network.
         }
-        return spec.map(changed -> service.withText(changed.toString())).orElse(service);
+        return spec.map(rewritten -> request.withText(rewritten.toString())).orElse(request);
     }
 
     /** Looks up the engine's network by name, id or id prefix. Empty if there is none or the engine is down. */
-    private Optional<EngineNetwork> lookUp(ProxyRequest request) {
+    private Optional<EngineNetwork> findInEngine(ProxyRequest request) {
         try {
             ProxyResponse response = engine.withTimeout(backends.timeouts().merge())
                     .call(ProxyRequest.get("/").withPath(NETWORKS, reference(request)));
@@ -185,21 +185,21 @@ final class NetworkHandler {
      * True if the request names a local network exactly. A prefix match is not enough, because an overlay network's
      * name may equal the start of a local network's id.
      */
-    private static boolean isLocal(ProxyRequest request, Optional<EngineNetwork> found) {
-        return found.filter(network -> network.isLocal() && network.isNamedBy(reference(request))).isPresent();
+    private static boolean isLocal(ProxyRequest request, Optional<EngineNetwork> engineNetwork) {
+        return engineNetwork.filter(network -> network.isLocal() && network.isNamedBy(reference(request))).isPresent();
     }
 
     /**
      * Calls the manager with the client's reference first, because a bridge of that name may be left over from a
      * removed network.
      */
-    private ProxyResponse callManager(ProxyRequest request, Optional<EngineNetwork> found) throws ApiException {
+    private ProxyResponse callManager(ProxyRequest request, Optional<EngineNetwork> engineNetwork) throws ApiException {
         ProxyResponse response = backends.manager().call(request);
-        if (!response.isNotFound() || found.isEmpty()) {
+        if (!response.isNotFound() || engineNetwork.isEmpty()) {
             return response;
         }
-        EngineNetwork network = found.get();
-        if (network.isBridgeOfOverlay()) {
+        EngineNetwork network = engineNetwork.get();
+        if (network.isOverlayBridge()) {
             ProxyResponse byId = backends.manager().call(request.withPath(NETWORKS, network.clusterId()));
             return byId.isNotFound() ? response : byId;
         }

@@ -27,7 +27,7 @@ import java.util.Set;
 final class NetworkPruner {
 
     private static final String WITHOUT_LABEL = "label!";
-    private static final DateTimeFormatter TIME = new DateTimeFormatterBuilder()
+    private static final DateTimeFormatter TIMESTAMP_FORMAT = new DateTimeFormatterBuilder()
             .append(DateTimeFormatter.ISO_LOCAL_DATE)
             .appendPattern("['T'HH[:mm[:ss")
             .appendFraction(ChronoField.NANO_OF_SECOND, 0, 9, true)
@@ -46,7 +46,7 @@ final class NetworkPruner {
     ProxyResponse prune(ProxyRequest request) throws ApiException {
         FilterParameter filters = FilterParameter.of(request);
         if (filters.get(WITHOUT_LABEL).isEmpty()) {
-            return engine.call(filters.plus(WITHOUT_LABEL, List.of(NodeNetworks.LABEL)).applyTo(request));
+            return engine.call(filters.plus(WITHOUT_LABEL, List.of(NodeNetworks.NETWORK_ID_LABEL)).applyTo(request));
         }
         // The engine keeps a network only if it has all labels of this filter, so a second label cannot be added.
         FilterParameter unused = new FilterParameter(Map.of("dangling", List.of("true"), "type", List.of("custom")));
@@ -70,12 +70,12 @@ final class NetworkPruner {
                 throw new ApiException(HttpResponseStatus.BAD_REQUEST, "invalid filter '" + key + "'");
             }
         }
-        Optional<Instant> until = until(filters.get("until"), now);
+        Optional<Instant> until = parseUntil(filters.get("until"), now);
         return unused.all().stream().filter(network -> {
             JsonObject labels = JsonFields.object(network.json(), "Labels");
             return network.isLocal() && !JsonFields.isTrue(network.json(), "ConfigOnly")
                     && filters.matchesAll("label", labels) && !filters.matchesAll(WITHOUT_LABEL, labels)
-                    && until.filter(limit -> created(network).isAfter(limit)).isEmpty();
+                    && until.filter(cutoff -> created(network).isAfter(cutoff)).isEmpty();
         }).toList();
     }
 
@@ -84,7 +84,7 @@ final class NetworkPruner {
     }
 
     /** Parses a duration before now, seconds since the epoch, or a date with an optional time and offset. */
-    private static Optional<Instant> until(List<String> values, ZonedDateTime now) throws ApiException {
+    private static Optional<Instant> parseUntil(List<String> values, ZonedDateTime now) throws ApiException {
         if (values.isEmpty()) {
             return Optional.empty();
         }
@@ -99,7 +99,7 @@ final class NetworkPruner {
             if (!text.contains("-")) {
                 return Optional.of(now.toInstant().minus(GoDuration.parse(text)));
             }
-            TemporalAccessor time = TIME.withZone(now.getZone()).parse(text);
+            TemporalAccessor time = TIMESTAMP_FORMAT.withZone(now.getZone()).parse(text);
             return Optional.of(Instant.from(time));
         } catch (IllegalArgumentException | DateTimeException e) {
             throw new ApiException(HttpResponseStatus.BAD_REQUEST,

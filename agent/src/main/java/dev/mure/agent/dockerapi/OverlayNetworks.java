@@ -19,21 +19,21 @@ public final class OverlayNetworks implements RouteListener {
 
     /** Creates the bridge of a network on this node. */
     @FunctionalInterface
-    public interface Bridges {
+    public interface BridgeProvider {
 
         /** Blocks until containers can attach, and returns the engine's name of the bridge. */
         String ensure(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException;
     }
 
-    private final Bridges bridges;
+    private final BridgeProvider bridges;
     private Optional<Mesh> mesh = Optional.empty();
 
-    public OverlayNetworks(Bridges bridges) {
+    public OverlayNetworks(BridgeProvider bridges) {
         this.bridges = bridges;
     }
 
     @Override
-    public CompletableFuture<Void> follow(RouteTable routes) {
+    public CompletableFuture<Void> applyRoutes(RouteTable routes) {
         update(routes.mesh());
         return CompletableFuture.completedFuture(null);
     }
@@ -50,16 +50,16 @@ public final class OverlayNetworks implements RouteListener {
 
     /** Looks up a network, and waits at most for the timeout if it is not known yet. */
     synchronized Optional<MeshNetwork> await(String reference, Duration timeout) throws IOException {
-        Deadline deadline = Deadline.in(timeout);
+        Deadline deadline = Deadline.after(timeout);
         while (true) {
             Optional<MeshNetwork> found = mesh.flatMap(known -> find(known.getNetworksList(), reference));
-            if (found.isPresent() || deadline.isOver()) {
+            if (found.isPresent() || deadline.isExpired()) {
                 return found;
             }
             try {
-                wait(Math.max(1, deadline.left().toMillis()));
+                wait(Math.max(1, deadline.remaining().toMillis()));
             } catch (InterruptedException e) {
-                throw BlockingChannel.interrupted();
+                throw BlockingChannel.interruptedException();
             }
         }
     }
@@ -82,7 +82,7 @@ public final class OverlayNetworks implements RouteListener {
         } catch (ContainerRuntimeException e) {
             throw ApiException.unavailable("Could not attach to network " + network.getName() + ": " + e.reason());
         } catch (InterruptedException e) {
-            throw BlockingChannel.interrupted();
+            throw BlockingChannel.interruptedException();
         }
     }
 }

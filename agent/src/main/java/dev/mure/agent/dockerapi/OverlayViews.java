@@ -31,10 +31,10 @@ final class OverlayViews {
      * Returns the networks that a worker lists: those that have a bridge on the node, and attachable ones, which get a
      * bridge as soon as they are known.
      */
-    static List<MeshNetwork> onWorker(Optional<Mesh> mesh, EngineNetworks engine) {
-        Set<String> present = Set.copyOf(engine.clusterIds().values());
+    static List<MeshNetwork> visibleOnWorker(Optional<Mesh> mesh, EngineNetworks engine) {
+        Set<String> bridgedIds = Set.copyOf(engine.clusterIds().values());
         return mesh.map(known -> known.getNetworksList().stream()
-                .filter(network -> network.getNetwork().getAttachable() || present.contains(network.getId()))
+                .filter(network -> network.getNetwork().getAttachable() || bridgedIds.contains(network.getId()))
                 .toList()).orElseGet(() -> of(engine));
     }
 
@@ -87,15 +87,15 @@ final class OverlayViews {
 
     /** Applies the filters of {@code docker network ls}, except {@code dangling}. */
     static boolean matches(JsonObject network, FilterParameter filters) {
-        return filters.allows("id", pattern -> finds(pattern, JsonFields.string(network, "Id")))
-                && filters.allows("name", pattern -> finds(pattern, JsonFields.string(network, "Name")))
+        return filters.allows("id", pattern -> matchesPattern(pattern, JsonFields.string(network, "Id")))
+                && filters.allows("name", pattern -> matchesPattern(pattern, JsonFields.string(network, "Name")))
                 && filters.matchesAll("label", JsonFields.object(network, "Labels"))
                 && filters.allows("driver", OverlayDescription.DRIVER::equals)
                 && filters.allows("scope", OverlayDescription.SCOPE::equals)
                 && filters.allows("type", "custom"::equals);
     }
 
-    private static boolean finds(String pattern, String text) {
+    private static boolean matchesPattern(String pattern, String text) {
         try {
             return pattern.equals(text) || Pattern.compile(pattern).matcher(text).find();
         } catch (PatternSyntaxException e) {

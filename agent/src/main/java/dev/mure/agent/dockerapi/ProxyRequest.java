@@ -73,10 +73,10 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
     }
 
     ProxyRequest withQuery(String name, String value) {
-        String others = parameters().filter(parameter -> !parameter.startsWith(name + "="))
+        String otherParameters = parameters().filter(parameter -> !parameter.startsWith(name + "="))
                 .map(parameter -> parameter + "&")
                 .collect(Collectors.joining());
-        return withUri(path() + "?" + others + name + "=" + encode(value));
+        return withUri(path() + "?" + otherParameters + name + "=" + encode(value));
     }
 
     /** Replaces the path, and keeps the API version and the query. */
@@ -127,8 +127,8 @@ record ProxyRequest(HttpVersion protocol, HttpMethod method, String uri, HttpHea
         return head;
     }
 
-    private ProxyRequest withUri(String other) {
-        return new ProxyRequest(protocol, method, other, headers, body);
+    private ProxyRequest withUri(String newUri) {
+        return new ProxyRequest(protocol, method, newUri, headers, body);
     }
 
     private String path() {

@@ -49,11 +49,11 @@ record ProxyResponse(HttpResponseStatus status, HttpHeaders headers, String body
                 .orElseGet(() -> (status + " " + body).strip());
     }
 
-    ProxyResponse withBody(String other) {
-        return new ProxyResponse(status, headers, other);
+    ProxyResponse withBody(String newBody) {
+        return new ProxyResponse(status, headers, newBody);
     }
 
-    ProxyResponse withJson(JsonElement other) {
-        return withBody(other + "\n");
+    ProxyResponse withJson(JsonElement newBody) {
+        return withBody(newBody + "\n");
     }
 }

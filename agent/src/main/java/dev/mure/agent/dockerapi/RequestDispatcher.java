@@ -24,12 +24,12 @@ final class RequestDispatcher implements AutoCloseable {
     /**
      * @param proxySocket the proxy's own socket, for containers that mount the engine's socket
      */
-    RequestDispatcher(ClientConnection client, Backends backends, Supplier<Path> socket) {
+    RequestDispatcher(ClientConnection client, Backends backends, Supplier<Path> proxySocket) {
         this.client = client;
         this.backends = backends;
         swarm = new SwarmForwarder(client, backends);
         system = new SystemHandler(backends);
-        containers = new ContainerHandler(backends, socket);
+        containers = new ContainerHandler(backends, proxySocket);
         networks = new NetworkHandler(backends);
     }
 
@@ -58,7 +58,7 @@ final class RequestDispatcher implements AutoCloseable {
             case ENGINE -> client.tunnel(request, backends.engine());
             case SWARM -> swarm.forward(request);
             case SERVICE_WRITE -> swarm.forward(networks.namePredefinedNetworks(request));
-            case MEMBERSHIP -> throw ApiException.unavailable(SwarmMembership.refusal(request.segments().getLast()));
+            case MEMBERSHIP -> throw ApiException.unavailable(SwarmMembership.rejectionMessage(request.segments().getLast()));
             case PING -> client.respond(system.ping());
             case VERSION -> client.respond(system.version(request));
             case INFO -> client.respond(system.info(request));

@@ -25,7 +25,7 @@ enum RequestRoute {
             case "swarm" -> method.equals(HttpMethod.POST) && path.size() == 2
                     && List.of("init", "join", "leave").contains(path.getLast()) ? MEMBERSHIP : SWARM;
             case "tasks", "nodes", "secrets", "configs" -> SWARM;
-            default -> switch (method.name() + " " + pattern(path)) {
+            default -> switch (method.name() + " " + pathPattern(path)) {
                 case "GET _ping", "HEAD _ping" -> PING;
                 case "GET version" -> VERSION;
                 case "GET info" -> INFO;
@@ -38,17 +38,17 @@ enum RequestRoute {
                 case "POST networks/prune" -> NETWORK_PRUNE;
                 case "POST networks/*/connect" -> NETWORK_CONNECT;
                 case "POST networks/*/disconnect" -> NETWORK_DISCONNECT;
-                default -> path.size() == 2 && path.getFirst().equals("networks") ? network(method) : ENGINE;
+                default -> path.size() == 2 && path.getFirst().equals("networks") ? networkRoute(method) : ENGINE;
             };
         };
     }
 
     /** Returns the path with an asterisk in place of the object's id. Container names may start with a slash. */
-    private static String pattern(List<String> path) {
+    private static String pathPattern(List<String> path) {
         return path.size() > 2 ? path.getFirst() + "/*/" + path.getLast() : String.join("/", path);
     }
 
-    private static RequestRoute network(HttpMethod method) {
+    private static RequestRoute networkRoute(HttpMethod method) {
         if (method.equals(HttpMethod.GET)) {
             return NETWORK_INSPECT;
         }

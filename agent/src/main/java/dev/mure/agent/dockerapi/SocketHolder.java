@@ -24,12 +24,12 @@ final class SocketHolder {
     /** Ignores the signals of the agent's terminal, and exits once the file is removed or replaced. */
     private static final String SCRIPT = "trap '' HUP INT QUIT; exec 3<&0 </dev/null; inode=$(ls -di -- \"$0\");"
             + " while [ -S \"$0\" ] && [ \"$(ls -di -- \"$0\")\" = \"$inode\" ]; do sleep 60; done";
-    private static final String OWNER = "unix:uid";
+    private static final String OWNER_ATTRIBUTE = "unix:uid";
 
     private SocketHolder() {}
 
     static void start(Path path, Socket socket) throws IOException {
-        FileDescriptors.startWithInput(socket.intValue(), new ProcessBuilder("sh", "-c", SCRIPT, path.toString())
+        FileDescriptors.startWithStdin(socket.intValue(), new ProcessBuilder("sh", "-c", SCRIPT, path.toString())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD));
     }
@@ -42,9 +42,9 @@ final class SocketHolder {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
         }
-        for (ProcessHandle candidate : ProcessHandle.allProcesses().filter(one -> isKeeperOf(path, one)).toList()) {
+        for (ProcessHandle candidate : ProcessHandle.allProcesses().filter(process -> isHolderOf(path, process)).toList()) {
             try {
-                Optional<Socket> socket = take(candidate, path);
+                Optional<Socket> socket = copySocket(candidate, path);
                 if (socket.isPresent()) {
                     return socket;
                 }
@@ -56,23 +56,23 @@ final class SocketHolder {
         return Optional.empty();
     }
 
-    private static boolean isKeeperOf(Path path, ProcessHandle process) {
+    private static boolean isHolderOf(Path path, ProcessHandle process) {
         List<String> arguments = process.info().arguments().map(List::of).orElse(List.of());
         return arguments.size() == 3 && arguments.getFirst().equals("-c")
                 && arguments.getLast().equals(path.toString());
     }
 
-    private static Optional<Socket> take(ProcessHandle keeper, Path path) throws IOException {
-        Object user = Files.getAttribute(Path.of("/proc/self"), OWNER);
-        if (!user.equals(Files.getAttribute(Path.of("/proc/" + keeper.pid()), OWNER))
-                || !user.equals(Files.getAttribute(path, OWNER, LinkOption.NOFOLLOW_LINKS))) {
+    private static Optional<Socket> copySocket(ProcessHandle holder, Path path) throws IOException {
+        Object user = Files.getAttribute(Path.of("/proc/self"), OWNER_ATTRIBUTE);
+        if (!user.equals(Files.getAttribute(Path.of("/proc/" + holder.pid()), OWNER_ATTRIBUTE))
+                || !user.equals(Files.getAttribute(path, OWNER_ATTRIBUTE, LinkOption.NOFOLLOW_LINKS))) {
             return Optional.empty();
         }
-        Socket socket = new Socket(FileDescriptors.copyFrom(keeper.pid(), DESCRIPTOR));
+        Socket socket = new Socket(FileDescriptors.copyFrom(holder.pid(), DESCRIPTOR));
         boolean verified = false;
         try {
-            verified = user.equals(Files.getAttribute(Path.of("/proc/self/fd/" + socket.intValue()), OWNER))
-                    && leadsTo(path, socket);
+            verified = user.equals(Files.getAttribute(Path.of("/proc/self/fd/" + socket.intValue()), OWNER_ATTRIBUTE))
+                    && isBoundTo(path, socket);
             return verified ? Optional.of(socket) : Optional.empty();
         } finally {
             if (!verified) {
@@ -85,12 +85,12 @@ final class SocketHolder {
      * Verifies the inode by connecting through the file. The kernel reports to a client which process last called
      * {@code listen}, and this process has called it on no other socket.
      */
-    private static boolean leadsTo(Path path, Socket socket) throws IOException {
+    private static boolean isBoundTo(Path path, Socket socket) throws IOException {
         socket.listen(DockerSocket.BACKLOG);
         Socket probe = Socket.newSocketDomain();
         try {
             return probe.connect(new DomainSocketAddress(path.toFile()))
-                    && FileDescriptors.peerProcess(probe.intValue()) == ProcessHandle.current().pid();
+                    && FileDescriptors.peerPid(probe.intValue()) == ProcessHandle.current().pid();
         } catch (IOException e) {
             log.debug("Nothing listens at {}", path, e);
             return false;

@@ -30,8 +30,8 @@ final class SwarmForwarder implements AutoCloseable {
             manager.setTimeout(BlockingChannel.NO_TIMEOUT);
         }
         client.beginResponse(exchange.head().status(), exchange.head().headers());
-        for (Optional<byte[]> part = manager.readContent(); part.isPresent(); part = manager.readContent()) {
-            client.writeContent(part.get());
+        for (Optional<byte[]> chunk = manager.readContent(); chunk.isPresent(); chunk = manager.readContent()) {
+            client.writeContent(chunk.get());
         }
         client.endResponse();
         if (!HttpUtil.isKeepAlive(exchange.head())) {
@@ -46,7 +46,7 @@ final class SwarmForwarder implements AutoCloseable {
                 return manager.send(request, connection.get());
             } catch (SocketTimeoutException e) {
                 close();
-                throw manager.failure(e);
+                throw manager.toApiException(e);
             } catch (IOException e) {
                 // Retried below.
             }

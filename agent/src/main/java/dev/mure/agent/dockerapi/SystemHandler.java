@@ -18,7 +18,7 @@ final class SystemHandler {
 
     private static final String API_VERSION = "Api-Version";
     private static final String SWARM = "Swarm";
-    private static final Comparator<String> BY_AGE =
+    private static final Comparator<String> VERSION_ORDER =
             Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
     private final Backends backends;
@@ -53,8 +53,8 @@ final class SystemHandler {
     }
 
     /** Returns the newest API version that both the engine and the managers support. */
-    static String commonVersion(String engine) {
-        return Stream.of(engine, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(BY_AGE).orElseThrow();
+    static String commonVersion(String engineVersion) {
+        return Stream.of(engineVersion, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(VERSION_ORDER).orElseThrow();
     }
 
     ProxyResponse version(ProxyRequest request) throws ApiException {
@@ -63,8 +63,8 @@ final class SystemHandler {
         version.addProperty("ApiVersion", commonVersion(JsonFields.string(version, "ApiVersion")));
         if (version.get("Components") instanceof JsonArray components) {
             JsonObject mure = new JsonObject();
-            mure.addProperty("Name", EngineSocket.OF_A_NODE);
-            mure.addProperty("Version", MureVersion.OWN);
+            mure.addProperty("Name", EngineSocket.MURE_COMPONENT);
+            mure.addProperty("Version", MureVersion.CURRENT);
             components.add(mure);
         }
         return response.withJson(version);

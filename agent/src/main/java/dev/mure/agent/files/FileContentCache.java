@@ -20,13 +20,13 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class FileContentCache {
 
-    private static final String SECRETS = "/run/secrets";
+    private static final String SECRETS_DIRECTORY = "/run/secrets";
 
     private final String nodeId;
     private final ConcurrentHashMap<String, ByteString> byId = new ConcurrentHashMap<>();
     /** Ids received in this session; used for eviction when the session's initial snapshot is complete. */
-    private Set<String> listed = new HashSet<>();
-    private boolean listing;
+    private Set<String> receivedIds = new HashSet<>();
+    private boolean receivingSnapshot;
 
     public FileContentCache(String nodeId) {
         this.nodeId = nodeId;
@@ -36,22 +36,22 @@ public final class FileContentCache {
      * Applies an assignments message. A session starts with a complete snapshot, after which content that only an
      * earlier session sent is evicted.
      */
-    public void take(Assignments news) {
-        if (news.getComplete()) {
-            listed = new HashSet<>();
-            listing = true;
+    public void apply(Assignments update) {
+        if (update.getComplete()) {
+            receivedIds = new HashSet<>();
+            receivingSnapshot = true;
         }
-        for (FileContent file : news.getFilesList()) {
+        for (FileContent file : update.getFilesList()) {
             if (file.getData().isEmpty()) {
                 byId.remove(file.getId());
             } else {
                 byId.put(file.getId(), file.getData());
-                listed.add(file.getId());
+                receivedIds.add(file.getId());
             }
         }
-        if (listing && !news.getMore()) {
-            byId.keySet().retainAll(listed);
-            listing = false;
+        if (receivingSnapshot && !update.getMore()) {
+            byId.keySet().retainAll(receivedIds);
+            receivingSnapshot = false;
         }
     }
 
@@ -61,29 +61,29 @@ public final class FileContentCache {
      * @param taskName the task's full name, which is also its container's name
      * @throws UnusableFileException if a file is missing or cannot be rendered
      */
-    public List<TaskFile> of(Assignment order, String taskName) throws UnusableFileException {
-        ContainerSpec container = order.getSpec().getContainer();
+    public List<TaskFile> filesFor(Assignment assignment, String taskName) throws UnusableFileException {
+        ContainerSpec container = assignment.getSpec().getContainer();
         List<TaskFile> files = new ArrayList<>();
         for (SecretReference secret : container.getSecretsList()) {
-            String what = "secret " + secret.getSecretName();
-            files.add(new TaskFile(what, secret.hasFile() ? Optional.of(secret.getFile()) : Optional.empty(), SECRETS,
-                    secret.getEnv(), content(order, taskName, what, secret.getSecretId(), secret.getTemplateDriver())));
+            String description = "secret " + secret.getSecretName();
+            files.add(new TaskFile(description, secret.hasFile() ? Optional.of(secret.getFile()) : Optional.empty(), SECRETS_DIRECTORY,
+                    secret.getEnv(), content(assignment, taskName, description, secret.getSecretId(), secret.getTemplateDriver())));
         }
         for (ConfigReference config : container.getConfigsList()) {
-            String what = "config " + config.getConfigName();
-            files.add(new TaskFile(what, Optional.of(config.getFile()), "", "",
-                    content(order, taskName, what, config.getConfigId(), config.getTemplateDriver())));
+            String description = "config " + config.getConfigName();
+            files.add(new TaskFile(description, Optional.of(config.getFile()), "", "",
+                    content(assignment, taskName, description, config.getConfigId(), config.getTemplateDriver())));
         }
         return files;
     }
 
-    private ByteString content(Assignment order, String taskName, String what, String id,
+    private ByteString content(Assignment assignment, String taskName, String description, String id,
             String templateDriver) throws UnusableFileException {
         ByteString content = Optional.ofNullable(byId.get(id))
-                .orElseThrow(() -> new UnusableFileException(what + " was removed"));
+                .orElseThrow(() -> new UnusableFileException(description + " was removed"));
         return templateDriver.isEmpty()
                 ? content
-                : new FileTemplateRenderer(order, taskName, nodeId, other -> Optional.ofNullable(byId.get(other)))
-                        .of(what, templateDriver, content);
+                : new FileTemplateRenderer(assignment, taskName, nodeId, otherId -> Optional.ofNullable(byId.get(otherId)))
+                        .render(description, templateDriver, content);
     }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.mure.node.HostName;
 import dev.mure.node.Platform;
 import dev.mure.node.template.TaskTemplate;
-import dev.mure.node.template.TaskTemplate.Unfillable;
+import dev.mure.node.template.TaskTemplate.RenderException;
 import dev.mure.node.template.TemplateException;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ConfigReference;
@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 /** Renders those secrets and configs of a task that are templates. */
 final class FileTemplateRenderer implements TaskTemplate.Lookup {
 
-    private final Assignment order;
+    private final Assignment assignment;
     private final String taskName;
     private final String nodeId;
     private final Function<String, Optional<ByteString>> contents;
@@ -27,38 +27,38 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
     /**
      * @param contents the raw content of the task's secrets and configs, by id
      */
-    FileTemplateRenderer(Assignment order, String taskName, String nodeId, Function<String, Optional<ByteString>> contents) {
-        this.order = order;
+    FileTemplateRenderer(Assignment assignment, String taskName, String nodeId, Function<String, Optional<ByteString>> contents) {
+        this.assignment = assignment;
         this.taskName = taskName;
         this.nodeId = nodeId;
         this.contents = contents;
     }
 
-    ByteString of(String what, String driver, ByteString template) throws UnusableFileException {
+    ByteString render(String description, String driver, ByteString template) throws UnusableFileException {
         if (!driver.equals(TaskTemplate.DRIVER)) {
-            throw new UnusableFileException(what + " needs the template driver " + driver
+            throw new UnusableFileException(description + " needs the template driver " + driver
                     + ", which this agent does not know: upgrade it");
         }
         try {
-            return ByteString.copyFromUtf8(TaskTemplate.parse(template.toStringUtf8()).fillIn(task(), this));
-        } catch (Unfillable e) {
-            throw new UnusableFileException(what + " is a template that can't be filled in: " + e.getMessage());
+            return ByteString.copyFromUtf8(TaskTemplate.parse(template.toStringUtf8()).render(task(), this));
+        } catch (RenderException e) {
+            throw new UnusableFileException(description + " is a template that can't be filled in: " + e.getMessage());
         } catch (TemplateException e) {
-            throw new UnusableFileException(what + " is no template that this agent can read, from line "
+            throw new UnusableFileException(description + " is no template that this agent can read, from line "
                     + e.line() + " on: upgrade it");
         }
     }
 
     private TaskTemplate.Task task() {
-        return new TaskTemplate.Task(order.getServiceId(), order.getServiceName(),
-                order.getServiceLabelsList().stream().collect(Collectors.toMap(Label::getKey, Label::getValue)),
+        return new TaskTemplate.Task(assignment.getServiceId(), assignment.getServiceName(),
+                assignment.getServiceLabelsList().stream().collect(Collectors.toMap(Label::getKey, Label::getValue)),
                 new TaskTemplate.Node(nodeId, hostname(), Platform.os(), Platform.architecture()),
-                order.getTaskId(), taskName, order.getSlot());
+                assignment.getTaskId(), taskName, assignment.getSlot());
     }
 
     /** Falls back to the local host name, because older managers do not send the node's. */
     private String hostname() {
-        return order.getNodeHostname().isEmpty() ? HostName.ofThisMachine() : order.getNodeHostname();
+        return assignment.getNodeHostname().isEmpty() ? HostName.local() : assignment.getNodeHostname();
     }
 
     /** Looks up an environment variable. Falls back to a case-insensitive match, as Docker does. */
@@ -68,7 +68,7 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
     }
 
     private Optional<String> variable(Predicate<String> name) {
-        List<String> variables = order.getSpec().getContainer().getEnvList();
+        List<String> variables = assignment.getSpec().getContainer().getEnvList();
         return variables.stream()
                 .map(variable -> variable.split("=", 2))
                 .filter(variable -> variable.length == 2 && name.test(variable[0]))
@@ -78,27 +78,27 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
 
     @Override
     public Optional<String> secret(String target) {
-        return order.getSpec().getContainer().getSecretsList().stream()
+        return assignment.getSpec().getContainer().getSecretsList().stream()
                 .filter(secret -> secret.hasFile() && secret.getFile().getName().equals(target))
                 .findFirst()
                 .map(SecretReference::getSecretId)
                 .flatMap(contents)
-                .map(FileTemplateRenderer::text);
+                .map(FileTemplateRenderer::toUtf8);
     }
 
     @Override
     public Optional<String> config(String target) {
-        return order.getSpec().getContainer().getConfigsList().stream()
+        return assignment.getSpec().getContainer().getConfigsList().stream()
                 .filter(config -> config.getFile().getName().equals(target))
                 .findFirst()
                 .map(ConfigReference::getConfigId)
                 .flatMap(contents)
-                .map(FileTemplateRenderer::text);
+                .map(FileTemplateRenderer::toUtf8);
     }
 
-    private static String text(ByteString content) {
+    private static String toUtf8(ByteString content) {
         if (!content.isValidUtf8()) {
-            throw new Unfillable("another secret or config that it takes in is no text");
+            throw new RenderException("another secret or config that it takes in is no text");
         }
         return content.toStringUtf8();
     }

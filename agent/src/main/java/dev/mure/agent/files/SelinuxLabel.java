@@ -20,10 +20,10 @@ public final class SelinuxLabel {
     }
 
     /** Applies the label to a file. */
-    public static void put(Path file) throws IOException {
-        String trouble = SystemProgram.run("chcon", LABEL, file.toString());
-        if (!trouble.isEmpty()) {
-            throw new IOException("containers may not use " + file + ": " + trouble);
+    public static void apply(Path file) throws IOException {
+        String error = ExternalCommand.run("chcon", LABEL, file.toString());
+        if (!error.isEmpty()) {
+            throw new IOException("containers may not use " + file + ": " + error);
         }
     }
 }

@@ -32,17 +32,17 @@ public final class TaskFileMounts implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TaskFileMounts.class);
 
     private static final Pattern TASK_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,99}");
-    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
+    private static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     private static final int DIRECTORY_MODE = 0755;
 
     private final Path root;
-    private final boolean mounted;
+    private final boolean ownsMount;
     /**
      * Tasks whose directory this process wrote. They are never swept, because their container may still be being
      * created.
      */
-    private final Set<String> written = ConcurrentHashMap.newKeySet();
+    private final Set<String> writtenTaskIds = ConcurrentHashMap.newKeySet();
 
     /**
      * The desired content, owner and mode of a file.
@@ -58,9 +58,9 @@ public final class TaskFileMounts implements AutoCloseable {
         }
     }
 
-    private TaskFileMounts(Path root, boolean mounted) {
+    private TaskFileMounts(Path root, boolean ownsMount) {
         this.root = root;
-        this.mounted = mounted;
+        this.ownsMount = ownsMount;
     }
 
     /**
@@ -68,7 +68,7 @@ public final class TaskFileMounts implements AutoCloseable {
      * filesystems.
      */
     public static Optional<TaskFileMounts> mountedAt(Path root) {
-        return Tmpfs.isPossible() ? Optional.of(new TaskFileMounts(root, true)) : Optional.empty();
+        return Tmpfs.canMount() ? Optional.of(new TaskFileMounts(root, true)) : Optional.empty();
     }
 
     /** Stores the directories under a root that is already in memory; the root is created on demand. */
@@ -82,7 +82,7 @@ public final class TaskFileMounts implements AutoCloseable {
     }
 
     /** Returns the directory of a task, whether or not it exists. */
-    public Path of(String taskId) {
+    public Path directoryOf(String taskId) {
         if (!TASK_ID.matcher(taskId).matches()) {
             throw new IllegalArgumentException("taskId: " + taskId);
         }
@@ -95,23 +95,23 @@ public final class TaskFileMounts implements AutoCloseable {
      * @param files by path relative to the directory
      */
     public void write(String taskId, Map<String, Entry> files) throws IOException {
-        Path directory = of(taskId);
-        written.add(taskId);
-        open();
+        Path directory = directoryOf(taskId);
+        writtenTaskIds.add(taskId);
+        ensureRoot();
         if (Files.isDirectory(directory)) {
             return;
         }
-        Path unfinished = root.resolve("." + taskId);
-        delete(unfinished);
-        makeDirectory(unfinished);
+        Path staging = root.resolve("." + taskId);
+        delete(staging);
+        createDirectory(staging);
         for (Map.Entry<String, Entry> file : files.entrySet()) {
             Path path = Path.of(file.getKey());
-            for (int names = 1; names < path.getNameCount(); names++) {
-                makeDirectory(unfinished.resolve(path.subpath(0, names)));
+            for (int depth = 1; depth < path.getNameCount(); depth++) {
+                createDirectory(staging.resolve(path.subpath(0, depth)));
             }
-            write(unfinished.resolve(path), file.getValue());
+            write(staging.resolve(path), file.getValue());
         }
-        Files.move(unfinished, directory, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(staging, directory, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Sets the permissions last, because some modes would prevent the write. */
@@ -130,15 +130,15 @@ public final class TaskFileMounts implements AutoCloseable {
      * Creates a directory that any container user may enter. The root directory's permissions keep other users of the
      * host out.
      */
-    private static void makeDirectory(Path directory) throws IOException {
+    private static void createDirectory(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectory(directory);
             Files.setAttribute(directory, "unix:mode", DIRECTORY_MODE);
         }
     }
 
-    private synchronized void open() throws IOException {
-        if (mounted) {
+    private synchronized void ensureRoot() throws IOException {
+        if (ownsMount) {
             Files.createDirectories(root);
             if (!Tmpfs.isMounted(root)) {
                 Tmpfs.mount(root);
@@ -146,16 +146,16 @@ public final class TaskFileMounts implements AutoCloseable {
             return;
         }
         try {
-            Files.createDirectory(root, PRIVATE);
+            Files.createDirectory(root, OWNER_ONLY);
         } catch (FileAlreadyExistsException e) {
             // Any user may create directories in the parent.
-            if (!isOurs()) {
+            if (!isRootPrivate()) {
                 throw new IOException(root + " belongs to somebody else: remove it", e);
             }
         }
     }
 
-    private boolean isOurs() throws IOException {
+    private boolean isRootPrivate() throws IOException {
         return Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)
                 && Files.getAttribute(root, "unix:uid", LinkOption.NOFOLLOW_LINKS)
                         .equals(Files.getAttribute(Path.of("/proc/self"), "unix:uid"))
@@ -164,19 +164,19 @@ public final class TaskFileMounts implements AutoCloseable {
 
     /** Removes a task's directory. Idempotent. */
     public void delete(String taskId) throws IOException {
-        delete(of(taskId));
-        written.remove(taskId);
+        delete(directoryOf(taskId));
+        writtenTaskIds.remove(taskId);
     }
 
     /** Removes the directories of tasks that no longer have a container, as after a crash. */
-    public void sweep(Collection<String> heldTaskIds) throws IOException {
+    public void sweep(Collection<String> liveTaskIds) throws IOException {
         if (!Files.isDirectory(root)) {
             return;
         }
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(root)) {
             for (Path directory : directories) {
                 String taskId = directory.getFileName().toString().replaceFirst("^\\.", "");
-                if (!heldTaskIds.contains(taskId) && !written.contains(taskId)) {
+                if (!liveTaskIds.contains(taskId) && !writtenTaskIds.contains(taskId)) {
                     delete(directory);
                 }
             }
@@ -199,7 +199,7 @@ public final class TaskFileMounts implements AutoCloseable {
     public synchronized void close() {
         try {
             if (Files.isDirectory(root) && isEmpty()) {
-                if (mounted && Tmpfs.isMounted(root)) {
+                if (ownsMount && Tmpfs.isMounted(root)) {
                     Tmpfs.unmount(root);
                 }
                 Files.delete(root);
@@ -210,8 +210,8 @@ public final class TaskFileMounts implements AutoCloseable {
     }
 
     private boolean isEmpty() throws IOException {
-        try (Stream<Path> left = Files.list(root)) {
-            return left.findAny().isEmpty();
+        try (Stream<Path> entries = Files.list(root)) {
+            return entries.findAny().isEmpty();
         }
     }
 }

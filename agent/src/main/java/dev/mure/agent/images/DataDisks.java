@@ -16,17 +16,17 @@ public record DataDisks(Supplier<List<Path>> directories) implements ImageCleanu
 
     @Override
     public int percentFull() throws IOException {
-        int most = 0;
+        int max = 0;
         for (Path directory : directories.get()) {
-            most = Math.max(most, percentFull(Files.getFileStore(directory)));
+            max = Math.max(max, percentFull(Files.getFileStore(directory)));
         }
-        return most;
+        return max;
     }
 
     /** Computes the usage as {@code df} does: blocks reserved for root count as neither used nor free. */
     private static int percentFull(FileStore disk) throws IOException {
         long used = disk.getTotalSpace() - disk.getUnallocatedSpace();
-        long all = used + disk.getUsableSpace();
-        return all == 0 ? 0 : (int) Math.ceilDiv(100 * (used >> 10), Math.max(1, all >> 10));
+        long total = used + disk.getUsableSpace();
+        return total == 0 ? 0 : (int) Math.ceilDiv(100 * (used >> 10), Math.max(1, total >> 10));
     }
 }

@@ -20,9 +20,9 @@ public final class ImageCleanup implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ImageCleanup.class);
 
-    private static final Duration PERIOD = Duration.ofMinutes(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMinutes(1);
     /** Keeps the request far below the maximum message size. */
-    private static final int MAX_ASKED = 1_000;
+    private static final int MAX_CANDIDATES = 1_000;
 
     /** Reports disk usage. */
     @FunctionalInterface
@@ -32,11 +32,11 @@ public final class ImageCleanup implements AutoCloseable {
         int percentFull() throws IOException;
     }
 
-    private final int limit;
+    private final int thresholdPercent;
     private final ImageStore images;
     private final Disk disk;
-    private final AtomicReference<List<String>> asking = new AtomicReference<>(List.of());
-    private final SynchronousQueue<List<String>> spare = new SynchronousQueue<>();
+    private final AtomicReference<List<String>> candidates = new AtomicReference<>(List.of());
+    private final SynchronousQueue<List<String>> responses = new SynchronousQueue<>();
     private final Thread thread = Thread.ofVirtual().name("image-cleanup").unstarted(this::run);
 
     /**
@@ -44,38 +44,38 @@ public final class ImageCleanup implements AutoCloseable {
      *
      * @param thresholdPercent disk usage at which images are removed; 0 for never
      */
-    public ImageCleanup(int limit, ImageStore images, Disk disk) {
-        this.limit = limit;
+    public ImageCleanup(int thresholdPercent, ImageStore images, Disk disk) {
+        this.thresholdPercent = thresholdPercent;
         this.images = images;
         this.disk = disk;
     }
 
     /** Starts polling the disk usage. */
     public void start() {
-        if (limit > 0) {
+        if (thresholdPercent > 0) {
             thread.start();
         }
     }
 
     /** Returns and clears the images whose use the managers are to check, so that each batch is sent only once. */
-    public List<String> asking() {
-        return asking.getAndSet(List.of());
+    public List<String> takeCandidates() {
+        return candidates.getAndSet(List.of());
     }
 
     /** Receives the images that the managers report as unused. Does not block. */
-    public void spare(List<String> unneeded) {
+    public void onUnusedImages(List<String> unused) {
         // Dropped if the thread is still busy with the previous response; it sends new candidates later.
-        boolean _ = spare.offer(unneeded);
+        boolean _ = responses.offer(unused);
     }
 
     private void run() {
         try {
             while (true) {
-                look();
-                List<String> unneeded = spare.poll(PERIOD.toNanos(), TimeUnit.NANOSECONDS);
-                if (unneeded != null) {
-                    remove(unneeded);
-                    Thread.sleep(PERIOD);
+                selectCandidates();
+                List<String> unused = responses.poll(POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+                if (unused != null) {
+                    remove(unused);
+                    Thread.sleep(POLL_INTERVAL);
                 }
             }
         } catch (InterruptedException e) {
@@ -84,19 +84,19 @@ public final class ImageCleanup implements AutoCloseable {
     }
 
     /** Selects the candidates for the next heartbeat; none unless the disk is full. */
-    void look() {
-        asking.set(isFull() ? images.pulled().stream().limit(MAX_ASKED).toList() : List.of());
+    void selectCandidates() {
+        candidates.set(isFull() ? images.pulled().stream().limit(MAX_CANDIDATES).toList() : List.of());
     }
 
     /** Removes images in the given order until usage is below the threshold. */
-    void remove(List<String> unneeded) throws InterruptedException {
-        for (String image : unneeded) {
+    void remove(List<String> unused) throws InterruptedException {
+        for (String image : unused) {
             if (!isFull()) {
                 return;
             }
             try {
                 if (images.remove(image)) {
-                    log.info("Removed image {}: nobody needs it, and the disk is {} % full", image, limit);
+                    log.info("Removed image {}: nobody needs it, and the disk is {} % full", image, thresholdPercent);
                 }
             } catch (ContainerRuntimeException e) {
                 log.warn("Can't remove image {}: {}", image, e.reason());
@@ -106,7 +106,7 @@ public final class ImageCleanup implements AutoCloseable {
 
     private boolean isFull() {
         try {
-            return disk.percentFull() >= limit;
+            return disk.percentFull() >= thresholdPercent;
         } catch (IOException e) {
             log.debug("Can't tell how full the disk is", e);
             return false;

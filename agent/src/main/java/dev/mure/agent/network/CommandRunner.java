@@ -16,7 +16,7 @@ public interface CommandRunner {
     String run(String input, List<String> command) throws IOException, InterruptedException;
 
     /** True if the executable is installed on this host. */
-    boolean has(String program);
+    boolean isInstalled(String program);
 
     default String run(String... command) throws IOException, InterruptedException {
         return run("", List.of(command));

@@ -25,40 +25,40 @@ final class ConflictingRoutes {
      * Verifies each candidate with a route lookup, because only the kernel has the order of its tables. Most hosts have
      * no candidates.
      */
-    static List<HostNetworkState.Way> find(CommandRunner commands, DataPath path, HostNetworkState machine)
+    static List<HostNetworkState.HostRoute> find(CommandRunner commands, DataPath path, HostNetworkState host)
             throws InterruptedException {
-        List<HostNetworkState.Way> found = new ArrayList<>();
-        for (Map.Entry<HostNetworkState.Way, Set<String>> suspect : suspects(path, machine).entrySet()) {
-            for (String address : suspect.getValue()) {
-                if (!found.contains(suspect.getKey()) && !leadsToUs(commands, address)) {
-                    found.add(suspect.getKey());
+        List<HostNetworkState.HostRoute> conflicts = new ArrayList<>();
+        for (Map.Entry<HostNetworkState.HostRoute, Set<String>> candidate : candidates(path, host).entrySet()) {
+            for (String address : candidate.getValue()) {
+                if (!conflicts.contains(candidate.getKey()) && !isRoutedToMure(commands, address)) {
+                    conflicts.add(candidate.getKey());
                 }
             }
         }
-        return List.copyOf(found);
+        return List.copyOf(conflicts);
     }
 
     /** Returns the routes that may take precedence over Mure's, each with addresses to probe. */
-    static Map<HostNetworkState.Way, Set<String>> suspects(DataPath path, HostNetworkState machine) {
-        Map<HostNetworkState.Way, Set<String>> suspects = new LinkedHashMap<>();
-        for (HostNetworkState.Way way : machine.routes()) {
-            for (DataPath.Way own : path.ways()) {
-                boolean inside = own.to().contains(way.to()) && way.to().prefix() > own.to().prefix();
-                if (!HostNetworkState.isOurs(way.device()) && (inside || (!way.main() && way.to().overlaps(own.to())))) {
-                    AddressRange common = inside ? way.to() : own.to();
-                    long last = common.size() - 1;
-                    suspects.computeIfAbsent(way, _ -> new TreeSet<>())
-                            .addAll(List.of(common.address(Math.min(1, last)), common.address(Math.max(0, last - 1))));
+    static Map<HostNetworkState.HostRoute, Set<String>> candidates(DataPath path, HostNetworkState host) {
+        Map<HostNetworkState.HostRoute, Set<String>> candidates = new LinkedHashMap<>();
+        for (HostNetworkState.HostRoute route : host.routes()) {
+            for (DataPath.KernelRoute meshRoute : path.routes()) {
+                boolean moreSpecific = meshRoute.destination().contains(route.destination()) && route.destination().prefix() > meshRoute.destination().prefix();
+                if (!HostNetworkState.isMureOrLoopback(route.device()) && (moreSpecific || (!route.main() && route.destination().overlaps(meshRoute.destination())))) {
+                    AddressRange overlap = moreSpecific ? route.destination() : meshRoute.destination();
+                    long last = overlap.size() - 1;
+                    candidates.computeIfAbsent(route, _ -> new TreeSet<>())
+                            .addAll(List.of(overlap.address(Math.min(1, last)), overlap.address(Math.max(0, last - 1))));
                 }
             }
         }
-        return suspects;
+        return candidates;
     }
 
-    private static boolean leadsToUs(CommandRunner commands, String address) throws InterruptedException {
+    private static boolean isRoutedToMure(CommandRunner commands, String address) throws InterruptedException {
         try {
             Matcher device = DEVICE.matcher(commands.run("ip", "-4", "route", "get", address));
-            return device.find() && HostNetworkState.isOurs(device.group(1));
+            return device.find() && HostNetworkState.isMureOrLoopback(device.group(1));
         } catch (IOException e) {
             return false; // The address is unroutable.
         }

@@ -3,8 +3,8 @@ package dev.mure.agent.network;
 import dev.mure.agent.network.DataPath.Bridge;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.DockerNetworks;
-import dev.mure.agent.runtime.docker.DockerNetworks.Found;
-import dev.mure.agent.runtime.docker.DockerNetworks.Wanted;
+import dev.mure.agent.runtime.docker.DockerNetworks.NetworkInfo;
+import dev.mure.agent.runtime.docker.DockerNetworks.BridgeSpec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,13 +28,13 @@ final class EngineBridges {
     private static final Logger log = LoggerFactory.getLogger(EngineBridges.class);
 
     /** Names with a special meaning to engines, whether or not such a network exists. */
-    private static final Set<String> RESERVED = Set.of("bridge", "host", "none", "default");
+    private static final Set<String> RESERVED_NAMES = Set.of("bridge", "host", "none", "default");
 
     private final DockerNetworks engine;
     /** Ids of the networks that tasks on this node have requested. */
-    private final Set<String> asked = ConcurrentHashMap.newKeySet();
-    private volatile Map<String, Present> present = Map.of();
-    private volatile Map<String, String> troubles = Map.of();
+    private final Set<String> requested = ConcurrentHashMap.newKeySet();
+    private volatile Map<String, ExistingBridge> existing = Map.of();
+    private volatile Map<String, String> errors = Map.of();
 
     /**
      * A bridge that exists in the engine.
@@ -43,25 +43,25 @@ final class EngineBridges {
      * @param createdNanos when the bridge was created or first seen, per {@link System#nanoTime}
      * @param outdated true if the engine blocks traffic from other nodes to the bridge
      */
-    record Present(String name, long since, boolean outdated) {}
+    record ExistingBridge(String name, long createdNanos, boolean outdated) {}
 
     EngineBridges(DockerNetworks engine) {
         this.engine = engine;
     }
 
     /** Requests that the next reconciliation create the network's bridge. */
-    void ask(String networkId) {
-        asked.add(networkId);
+    void request(String networkId) {
+        requested.add(networkId);
     }
 
     /** Returns the network's bridge; empty if it does not exist. */
-    Optional<Present> present(String networkId) {
-        return Optional.ofNullable(present.get(networkId));
+    Optional<ExistingBridge> find(String networkId) {
+        return Optional.ofNullable(existing.get(networkId));
     }
 
     /** Returns the ids of the networks whose bridges must be recreated once no container is attached. */
     List<String> outdated() {
-        return present.entrySet().stream()
+        return existing.entrySet().stream()
                 .filter(network -> network.getValue().outdated())
                 .map(Map.Entry::getKey)
                 .sorted()
@@ -69,8 +69,8 @@ final class EngineBridges {
     }
 
     /** Returns the reason why the engine failed to create or remove the network's bridge. */
-    Optional<String> trouble(String networkId) {
-        return Optional.ofNullable(troubles.get(networkId));
+    Optional<String> error(String networkId) {
+        return Optional.ofNullable(errors.get(networkId));
     }
 
     /**
@@ -78,59 +78,59 @@ final class EngineBridges {
      *
      * @return true if a bridge was created or newly found
      */
-    boolean make(DataPath path, int mtu) throws IOException, InterruptedException {
-        List<Found> found = new ArrayList<>(list());
-        Map<String, Present> now = new HashMap<>();
+    boolean reconcile(DataPath path, int mtu) throws IOException, InterruptedException {
+        List<NetworkInfo> engineNetworks = new ArrayList<>(list());
+        Map<String, ExistingBridge> current = new HashMap<>();
         Map<String, String> failed = new HashMap<>();
-        Set<String> seen = new HashSet<>();
-        for (Found network : List.copyOf(found)) {
-            String id = network.labels().getOrDefault(NodeNetworks.LABEL, "");
-            Optional<Bridge> wanted =
+        Set<String> removed = new HashSet<>();
+        for (NetworkInfo network : List.copyOf(engineNetworks)) {
+            String id = network.labels().getOrDefault(NodeNetworks.NETWORK_ID_LABEL, "");
+            Optional<Bridge> desired =
                     path.bridges().stream().filter(bridge -> bridge.networkId().equals(id)).findFirst();
-            boolean like = wanted.filter(bridge -> isLike(network, bridge)).isPresent();
-            if (like && (network.open() || !remove(network))) {
-                long since = present(id).map(Present::since).orElseGet(System::nanoTime);
-                now.put(id, new Present(network.name(), since, !network.open()));
-            } else if (like) {
-                found.remove(network);
-                seen.add(id);
-            } else if (!id.isEmpty() && !path.refused().containsKey(id)) {
+            boolean matches = desired.filter(bridge -> matchesAddressing(network, bridge)).isPresent();
+            if (matches && (network.open() || !tryRemove(network))) {
+                long createdNanos = find(id).map(ExistingBridge::createdNanos).orElseGet(System::nanoTime);
+                current.put(id, new ExistingBridge(network.name(), createdNanos, !network.open()));
+            } else if (matches) {
+                engineNetworks.remove(network);
+                removed.add(id);
+            } else if (!id.isEmpty() && !path.rejected().containsKey(id)) {
                 attempt(id, failed, () -> engine.remove(network));
-                found.remove(network);
-                seen.add(id);
+                engineNetworks.remove(network);
+                removed.add(id);
             }
         }
-        Set<String> taken = found.stream().map(Found::name).collect(Collectors.toCollection(HashSet::new));
-        taken.addAll(RESERVED);
-        boolean made = false;
+        Set<String> takenNames = engineNetworks.stream().map(NetworkInfo::name).collect(Collectors.toCollection(HashSet::new));
+        takenNames.addAll(RESERVED_NAMES);
+        boolean created = false;
         for (Bridge bridge : path.bridges()) {
             String id = bridge.networkId();
-            if (!now.containsKey(id) && !failed.containsKey(id)
-                    && (bridge.attachable() || asked.contains(id) || seen.contains(id))) {
-                String name = freeName(bridge, taken);
+            if (!current.containsKey(id) && !failed.containsKey(id)
+                    && (bridge.attachable() || requested.contains(id) || removed.contains(id))) {
+                String name = freeName(bridge, takenNames);
                 attempt(id, failed, () -> {
-                    engine.create(wanted(bridge, name, mtu));
-                    now.put(id, new Present(name, System.nanoTime(), false));
-                    taken.add(name);
+                    engine.create(specOf(bridge, name, mtu));
+                    current.put(id, new ExistingBridge(name, System.nanoTime(), false));
+                    takenNames.add(name);
                 });
-                made |= now.containsKey(id);
+                created |= current.containsKey(id);
             }
         }
-        asked.retainAll(path.bridges().stream().map(Bridge::networkId).collect(Collectors.toSet()));
-        boolean more = made || !present.keySet().containsAll(now.keySet());
-        present = Map.copyOf(now);
-        if (!failed.equals(troubles)) {
-            failed.values().forEach(trouble -> log.warn("{}", trouble));
+        requested.retainAll(path.bridges().stream().map(Bridge::networkId).collect(Collectors.toSet()));
+        boolean added = created || !existing.keySet().containsAll(current.keySet());
+        existing = Map.copyOf(current);
+        if (!failed.equals(errors)) {
+            failed.values().forEach(error -> log.warn("{}", error));
         }
-        troubles = Map.copyOf(failed);
-        return more;
+        errors = Map.copyOf(failed);
+        return added;
     }
 
     /**
      * Tries to remove an outdated bridge, because only the engine can reliably determine whether containers are
      * attached.
      */
-    private boolean remove(Found network) throws InterruptedException {
+    private boolean tryRemove(NetworkInfo network) throws InterruptedException {
         try {
             engine.remove(network);
             log.info("Network {} is made anew: its engine closes it to other nodes as it is", network.name());
@@ -141,19 +141,19 @@ final class EngineBridges {
         }
     }
 
-    private interface Step {
+    private interface Operation {
         void run() throws ContainerRuntimeException, InterruptedException;
     }
 
-    private static void attempt(String networkId, Map<String, String> failed, Step step) throws InterruptedException {
+    private static void attempt(String networkId, Map<String, String> failed, Operation operation) throws InterruptedException {
         try {
-            step.run();
+            operation.run();
         } catch (ContainerRuntimeException e) {
             failed.put(networkId, e.reason());
         }
     }
 
-    private List<Found> list() throws IOException, InterruptedException {
+    private List<NetworkInfo> list() throws IOException, InterruptedException {
         try {
             return engine.list();
         } catch (ContainerRuntimeException e) {
@@ -162,7 +162,7 @@ final class EngineBridges {
     }
 
     /** Compares subnet and gateway, because the node's mesh number may have changed since the bridge was created. */
-    private static boolean isLike(Found network, Bridge bridge) {
+    private static boolean matchesAddressing(NetworkInfo network, Bridge bridge) {
         return network.subnet().equals(bridge.range().toString()) && network.gateway().equals(bridge.gateway());
     }
 
@@ -170,21 +170,21 @@ final class EngineBridges {
      * Returns the overlay network's own name, by which users attach, unless a foreign network on this host has that
      * name.
      */
-    static String freeName(Bridge bridge, Set<String> taken) {
-        return taken.contains(bridge.name()) ? bridge.name() + "-" + bridge.networkId() : bridge.name();
+    static String freeName(Bridge bridge, Set<String> takenNames) {
+        return takenNames.contains(bridge.name()) ? bridge.name() + "-" + bridge.networkId() : bridge.name();
     }
 
-    private static Wanted wanted(Bridge bridge, String name, int mtu) {
-        return new Wanted(name, Map.of(NodeNetworks.LABEL, bridge.networkId()), bridge.device(),
+    private static BridgeSpec specOf(Bridge bridge, String name, int mtu) {
+        return new BridgeSpec(name, Map.of(NodeNetworks.NETWORK_ID_LABEL, bridge.networkId()), bridge.device(),
                 bridge.range().toString(),
-                bridge.given().toString(), bridge.gateway(), bridge.mtu(mtu));
+                bridge.dynamicRange().toString(), bridge.gateway(), bridge.mtu(mtu));
     }
 
     /** Removes the bridges of all overlay networks, regardless of their cluster. */
-    void clear() throws IOException, InterruptedException {
+    void removeAll() throws IOException, InterruptedException {
         Map<String, String> failed = new HashMap<>();
-        for (Found network : list()) {
-            String id = network.labels().getOrDefault(NodeNetworks.LABEL, "");
+        for (NetworkInfo network : list()) {
+            String id = network.labels().getOrDefault(NodeNetworks.NETWORK_ID_LABEL, "");
             if (!id.isEmpty()) {
                 attempt(id, failed, () -> engine.remove(network));
             }

@@ -13,12 +13,12 @@ final class FirewalldZone {
 
     private static final Logger log = LoggerFactory.getLogger(FirewalldZone.class);
 
-    private static final String PROGRAM = "firewall-cmd";
+    private static final String FIREWALL_CMD = "firewall-cmd";
     private static final String ZONE = "--zone=trusted";
 
     private final CommandRunner commands;
     private final List<String> devices;
-    private boolean complained;
+    private boolean warned;
 
     FirewalldZone(CommandRunner commands, List<String> devices) {
         this.commands = commands;
@@ -26,25 +26,25 @@ final class FirewalldZone {
     }
 
     /** Adds the interfaces to the zone. Must be repeated, because a firewalld reload discards the assignment. */
-    void enter() throws InterruptedException {
-        String rules = rules();
+    void addInterfaces() throws InterruptedException {
+        String rules = listRules();
         for (String device : devices) {
-            if (!rules.isEmpty() && !isIn(rules, device)) {
+            if (!rules.isEmpty() && !containsDevice(rules, device)) {
                 run("--change-interface=" + device);
             }
         }
     }
 
-    void leave() throws InterruptedException {
-        String rules = rules();
+    void removeInterfaces() throws InterruptedException {
+        String rules = listRules();
         for (String device : devices) {
-            if (isIn(rules, device)) {
+            if (containsDevice(rules, device)) {
                 run("--remove-interface=" + device);
             }
         }
     }
 
-    private static boolean isIn(String rules, String device) {
+    private static boolean containsDevice(String rules, String device) {
         return rules.contains('"' + device + '"');
     }
 
@@ -52,9 +52,9 @@ final class FirewalldZone {
      * Returns firewalld's rules; empty if firewalld is not running or uses the {@code iptables} backend. Reads them
      * from the kernel, because firewalld takes a second to respond.
      */
-    private String rules() throws InterruptedException {
+    private String listRules() throws InterruptedException {
         try {
-            return commands.has(PROGRAM) ? commands.run("nft", "list", "table", "inet", "firewalld") : "";
+            return commands.isInstalled(FIREWALL_CMD) ? commands.run("nft", "list", "table", "inet", "firewalld") : "";
         } catch (IOException e) {
             return "";
         }
@@ -62,10 +62,10 @@ final class FirewalldZone {
 
     private void run(String change) throws InterruptedException {
         try {
-            String _ = commands.run(PROGRAM, ZONE, change);
+            String _ = commands.run(FIREWALL_CMD, ZONE, change);
         } catch (IOException e) {
-            if (!complained) {
-                complained = true;
+            if (!warned) {
+                warned = true;
                 log.warn("firewalld may drop what comes from other nodes: {}", e.getMessage());
             }
         }

@@ -12,7 +12,7 @@ final class HairpinLink {
     /** The interface on which packets arrive the second time. */
     static final String DEVICE = "mure-ports";
 
-    private static final String ENTRANCE = "mure-ports-out";
+    private static final String SENDING_DEVICE = "mure-ports-out";
 
     /**
      * The kernel validates a packet's source only on an interface that has an address. The address is never a real
@@ -21,10 +21,10 @@ final class HairpinLink {
     private static final String ADDRESS = "127.73.73.1";
 
     /** The nftables statement that sends a copy of a packet through the link. */
-    static final String SEND = "dup to " + ADDRESS + " device \"" + ENTRANCE + "\"";
+    static final String DUP_STATEMENT = "dup to " + ADDRESS + " device \"" + SENDING_DEVICE + "\"";
 
     /** Both ends share one MAC address, so that no ARP is needed. */
-    private static final String SCRIPT = """
+    private static final String SETUP_SCRIPT = """
             set -e
             cd /proc/sys/net/ipv4/conf
             [ -e %1$s ] || ip link add %1$s type veth peer name %2$s
@@ -34,24 +34,24 @@ final class HairpinLink {
             ip addr replace %3$s/32 dev %1$s
             echo 2 > %1$s/rp_filter
             echo 1 > %1$s/forwarding
-            """.formatted(DEVICE, ENTRANCE, ADDRESS);
+            """.formatted(DEVICE, SENDING_DEVICE, ADDRESS);
 
     private final CommandRunner commands;
-    private boolean made;
+    private boolean created;
 
     HairpinLink(CommandRunner commands) {
         this.commands = commands;
     }
 
-    void make() throws IOException, InterruptedException {
-        if (!made) {
-            String _ = commands.run(SCRIPT, List.of("sh"));
-            made = true;
+    void create() throws IOException, InterruptedException {
+        if (!created) {
+            String _ = commands.run(SETUP_SCRIPT, List.of("sh"));
+            created = true;
         }
     }
 
     void remove() throws IOException, InterruptedException {
-        made = false;
+        created = false;
         if (commands.run("ip", "-br", "link").lines().anyMatch(line -> line.startsWith(DEVICE + "@"))) {
             String _ = commands.run("ip", "link", "del", DEVICE);
         }

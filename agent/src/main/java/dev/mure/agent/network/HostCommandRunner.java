@@ -19,22 +19,22 @@ import java.util.stream.Stream;
 /** Runs commands on this host. */
 public final class HostCommandRunner implements CommandRunner {
 
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     /**
      * Maximum wait for output after the process has exited, because a child that it left running may hold the pipes
      * open.
      */
-    private static final Duration AFTER_END = Duration.ofSeconds(2);
-    private static final int MAX_OUTPUT = 32 << 20;
-    private static final int MAX_REASON = 300;
+    private static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_OUTPUT_BYTES = 32 << 20;
+    private static final int MAX_REASON_CHARS = 300;
 
-    private final List<String> before;
+    private final List<String> prefix;
 
-    private HostCommandRunner(List<String> before) {
-        this.before = before;
+    private HostCommandRunner(List<String> prefix) {
+        this.prefix = prefix;
     }
 
-    public static HostCommandRunner ofThisMachine() {
+    public static HostCommandRunner onHost() {
         return new HostCommandRunner(List.of());
     }
 
@@ -44,7 +44,7 @@ public final class HostCommandRunner implements CommandRunner {
     }
 
     @Override
-    public boolean has(String program) {
+    public boolean isInstalled(String program) {
         return find(program).isPresent();
     }
 
@@ -54,37 +54,37 @@ public final class HostCommandRunner implements CommandRunner {
 
     @Override
     public String run(String input, List<String> command) throws IOException, InterruptedException {
-        List<String> whole = new ArrayList<>();
-        for (String program : before.isEmpty()
+        List<String> commandLine = new ArrayList<>();
+        for (String program : prefix.isEmpty()
                 ? Stream.of(command.getFirst()).toList()
-                : List.of(before.getFirst(), command.getFirst())) {
-            String found = find(program).orElseThrow(() -> new IOException(program + ": not installed"));
-            if (whole.isEmpty() && !before.isEmpty()) {
-                whole.add(found);
-                whole.addAll(before.subList(1, before.size()));
+                : List.of(prefix.getFirst(), command.getFirst())) {
+            String executable = find(program).orElseThrow(() -> new IOException(program + ": not installed"));
+            if (commandLine.isEmpty() && !prefix.isEmpty()) {
+                commandLine.add(executable);
+                commandLine.addAll(prefix.subList(1, prefix.size()));
             } else {
-                whole.add(found);
+                commandLine.add(executable);
             }
         }
-        whole.addAll(command.subList(1, command.size()));
-        ProcessBuilder builder = new ProcessBuilder(whole);
+        commandLine.addAll(command.subList(1, command.size()));
+        ProcessBuilder builder = new ProcessBuilder(commandLine);
         builder.environment().put("LC_ALL", "C");
         return run(String.join(" ", command), builder.start(), input);
     }
 
     private static String run(String name, Process process, String input) throws IOException, InterruptedException {
         try {
-            CompletableFuture<String> output = read(process.getInputStream());
-            CompletableFuture<String> errors = read(process.getErrorStream());
+            CompletableFuture<String> output = readAsync(process.getInputStream());
+            CompletableFuture<String> errors = readAsync(process.getErrorStream());
             Thread.ofVirtual().name("input-of-" + name).start(() -> write(process, input));
-            if (!process.waitFor(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException(name + ": no end within " + LIMIT.toSeconds() + " s");
+            if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new IOException(name + ": no end within " + TIMEOUT.toSeconds() + " s");
             }
             if (process.exitValue() != 0) {
                 throw new IOException(
-                        name + ": " + reason(process.exitValue(), rest(name, errors), rest(name, output)));
+                        name + ": " + failureReason(process.exitValue(), awaitOutput(name, errors), awaitOutput(name, output)));
             }
-            return rest(name, output);
+            return awaitOutput(name, output);
         } finally {
             process.destroyForcibly();
         }
@@ -102,12 +102,12 @@ public final class HostCommandRunner implements CommandRunner {
         }
     }
 
-    private static CompletableFuture<String> read(InputStream stream) {
+    private static CompletableFuture<String> readAsync(InputStream stream) {
         CompletableFuture<String> text = new CompletableFuture<>();
         Thread.ofVirtual().name("output").start(() -> {
             try (stream) {
-                byte[] bytes = stream.readNBytes(MAX_OUTPUT);
-                if (bytes.length == MAX_OUTPUT) {
+                byte[] bytes = stream.readNBytes(MAX_OUTPUT_BYTES);
+                if (bytes.length == MAX_OUTPUT_BYTES) {
                     throw new IOException("it prints too much");
                 }
                 text.complete(new String(bytes, StandardCharsets.UTF_8));
@@ -118,9 +118,9 @@ public final class HostCommandRunner implements CommandRunner {
         return text;
     }
 
-    private static String rest(String name, CompletableFuture<String> text) throws IOException, InterruptedException {
+    private static String awaitOutput(String name, CompletableFuture<String> text) throws IOException, InterruptedException {
         try {
-            return text.get(AFTER_END.toMillis(), TimeUnit.MILLISECONDS);
+            return text.get(OUTPUT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
             throw new IOException(name + ": its output can't be read: " + e.getMessage(), e);
         }
@@ -130,14 +130,14 @@ public final class HostCommandRunner implements CommandRunner {
      * Returns the first non-empty line. Skips lines with box-drawing characters: {@code wireguard-go} always prints a
      * framed notice.
      */
-    private static String reason(int status, String errors, String output) {
+    private static String failureReason(int status, String errors, String output) {
         return Stream.of(errors, output)
                 .flatMap(String::lines)
                 .map(String::strip)
                 .filter(line -> !line.isEmpty()
                         && !"─│┌└├".contains(line.substring(0, 1)))
                 .findFirst()
-                .map(line -> line.length() > MAX_REASON ? line.substring(0, MAX_REASON) + "…" : line)
+                .map(line -> line.length() > MAX_REASON_CHARS ? line.substring(0, MAX_REASON_CHARS) + "…" : line)
                 .orElse("status " + status);
     }
 }

@@ -13,18 +13,18 @@ import java.util.List;
 import java.util.Optional;
 
 /** The host's interfaces and routes, as reported by {@code ip}. Pure. */
-record HostNetworkState(List<Link> links, List<Way> routes) {
+record HostNetworkState(List<Link> links, List<HostRoute> routes) {
 
     /** The underlay's MTU if no route reveals it. */
-    private static final int USUAL_MTU = 1500;
+    private static final int DEFAULT_MTU = 1500;
     /** Bytes that WireGuard adds to a packet over IPv6; 20 fewer over IPv4. */
-    private static final int OVERHEAD = 80;
-    private static final int LARGEST_MTU = 8920;
-    private static final int SMALLEST_MTU = 576;
+    private static final int WIREGUARD_OVERHEAD = 80;
+    private static final int MAX_MTU = 8920;
+    private static final int MIN_MTU = 576;
     /**
      * A route with a shorter prefix is treated as a default route, such as those that VPNs add alongside the real one.
      */
-    private static final int SHORTEST_PREFIX = 8;
+    private static final int MIN_FOREIGN_PREFIX = 8;
 
     /**
      * A network interface.
@@ -41,7 +41,7 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
      *
      * @param main true if the route is in the main table
      */
-    record Way(AddressRange to, String device, String source, boolean main) {}
+    record HostRoute(AddressRange destination, String device, String source, boolean main) {}
 
     /**
      * Parses the output of {@code ip -j}.
@@ -51,11 +51,11 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
      */
     static HostNetworkState parse(String links, String routes) throws IOException {
         try {
-            List<Link> found = new ArrayList<>();
-            array(links).forEach(link -> found.add(link(link.getAsJsonObject())));
-            List<Way> ways = new ArrayList<>();
-            array(routes).forEach(route -> way(route.getAsJsonObject()).ifPresent(ways::add));
-            return new HostNetworkState(List.copyOf(found), List.copyOf(ways));
+            List<Link> parsed = new ArrayList<>();
+            array(links).forEach(link -> parsed.add(link(link.getAsJsonObject())));
+            List<HostRoute> parsedRoutes = new ArrayList<>();
+            array(routes).forEach(route -> parseRoute(route.getAsJsonObject()).ifPresent(parsedRoutes::add));
+            return new HostNetworkState(List.copyOf(parsed), List.copyOf(parsedRoutes));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
             throw new IOException("what `ip` prints is not understood: " + e.getMessage(), e);
         }
@@ -69,29 +69,29 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
         JsonObject info = object(link, "linkinfo");
         List<String> addresses = new ArrayList<>();
         if (link.get("addr_info") instanceof JsonArray all) {
-            all.forEach(one -> addresses.add(text(one.getAsJsonObject(), "local")));
+            all.forEach(entry -> addresses.add(string(entry.getAsJsonObject(), "local")));
         }
         JsonElement flags = link.get("flags");
-        return new Link(number(link, "ifindex"), text(link, "ifname"), number(link, "mtu"),
-                flags instanceof JsonArray all && all.toString().contains("\"UP\""), text(link, "master"),
-                text(object(info, "info_slave_data"), "hairpin").equals("true"),
+        return new Link(number(link, "ifindex"), string(link, "ifname"), number(link, "mtu"),
+                flags instanceof JsonArray all && all.toString().contains("\"UP\""), string(link, "master"),
+                string(object(info, "info_slave_data"), "hairpin").equals("true"),
                 number(object(info, "info_data"), "nf_call_iptables") == 1, List.copyOf(addresses));
     }
 
-    private static Optional<Way> way(JsonObject route) {
-        String to = text(route, "dst");
-        boolean ordinary = !route.has("type") || text(route, "type").equals("unicast");
-        return ordinary
-                ? AddressRange.parse(to.equals("default") ? "0.0.0.0/0" : to)
-                        .map(range -> new Way(range, text(route, "dev"), text(route, "prefsrc"), !route.has("table")))
+    private static Optional<HostRoute> parseRoute(JsonObject route) {
+        String destination = string(route, "dst");
+        boolean unicast = !route.has("type") || string(route, "type").equals("unicast");
+        return unicast
+                ? AddressRange.parse(destination.equals("default") ? "0.0.0.0/0" : destination)
+                        .map(range -> new HostRoute(range, string(route, "dev"), string(route, "prefsrc"), !route.has("table")))
                 : Optional.empty();
     }
 
     private static JsonObject object(JsonObject parent, String name) {
-        return parent.get(name) instanceof JsonObject found ? found : new JsonObject();
+        return parent.get(name) instanceof JsonObject parsed ? parsed : new JsonObject();
     }
 
-    private static String text(JsonObject parent, String name) {
+    private static String string(JsonObject parent, String name) {
         return parent.has(name) ? parent.get(name).getAsString() : "";
     }
 
@@ -105,30 +105,30 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
 
     /** Returns the largest mesh MTU with which a packet still fits into one underlay packet to each of the peers. */
     int meshMtu(List<String> peers) {
-        List<AddressRange> places = peers.stream().flatMap(peer -> AddressRange.parse(peer).stream()).toList();
-        int underlay = (places.isEmpty() ? List.of(new AddressRange(0, 0)) : places).stream()
-                .flatMap(place -> wayTo(place).flatMap(way -> link(way.device())).stream())
+        List<AddressRange> destinations = peers.stream().flatMap(peer -> AddressRange.parse(peer).stream()).toList();
+        int underlayMtu = (destinations.isEmpty() ? List.of(new AddressRange(0, 0)) : destinations).stream()
+                .flatMap(address -> routeTo(address).flatMap(route -> link(route.device())).stream())
                 .mapToInt(Link::mtu)
                 .min()
-                .orElse(USUAL_MTU);
-        return Math.clamp(underlay - OVERHEAD, SMALLEST_MTU, LARGEST_MTU);
+                .orElse(DEFAULT_MTU);
+        return Math.clamp(underlayMtu - WIREGUARD_OVERHEAD, MIN_MTU, MAX_MTU);
     }
 
-    private Optional<Way> wayTo(AddressRange place) {
+    private Optional<HostRoute> routeTo(AddressRange address) {
         return routes.stream()
-                .filter(way -> way.main() && way.to().contains(place))
-                .max(Comparator.comparingInt(way -> way.to().prefix()));
+                .filter(route -> route.main() && route.destination().contains(address))
+                .max(Comparator.comparingInt(route -> route.destination().prefix()));
     }
 
     /** Returns the routes that do not belong to Mure, whose interface names share a prefix. Excludes default routes. */
-    List<Way> foreign() {
+    List<HostRoute> foreignRoutes() {
         return routes.stream()
-                .filter(way -> way.to().prefix() >= SHORTEST_PREFIX && !isOurs(way.device()))
+                .filter(route -> route.destination().prefix() >= MIN_FOREIGN_PREFIX && !isMureOrLoopback(route.device()))
                 .toList();
     }
 
     /** True for Mure's interfaces and for loopback. */
-    static boolean isOurs(String device) {
+    static boolean isMureOrLoopback(String device) {
         return device.startsWith("mure-") || device.equals("lo");
     }
 
@@ -136,7 +136,7 @@ record HostNetworkState(List<Link> links, List<Way> routes) {
      * Returns the host's addresses outside of overlay networks. When they change, WireGuard's peer endpoints must be
      * configured again.
      */
-    List<String> ownAddresses() {
+    List<String> hostAddresses() {
         return links.stream()
                 .filter(link -> !link.name().startsWith("mure-") && link.master().isEmpty())
                 .flatMap(link -> link.addresses().stream())

@@ -20,82 +20,82 @@ final class InputChains {
 
     private static final Pattern TABLE = Pattern.compile("table (\\S+ \\S+) \\{");
     private static final Pattern CHAIN = Pattern.compile("\\s+chain (\\S+) \\{");
-    private static final Pattern INPUT = Pattern.compile("\\s+type filter hook input .*");
+    private static final Pattern INPUT_HOOK = Pattern.compile("\\s+type filter hook input .*");
     /** Matches a chain that drops by its policy or by its last rule. */
-    private static final Pattern DROPS =
+    private static final Pattern DROPS_BY_DEFAULT =
             Pattern.compile("policy drop;|\\n\\s+(counter packets \\d+ bytes \\d+ )?(drop|reject)[^\\n]*\\n\\s*}");
     /**
      * Chains to skip: those of {@code iptables}, which must manage its own rules; those of firewalld, which allows no
      * foreign rules; Mure's own; and those of other families.
      */
-    private static final Pattern NOT_MEANT =
+    private static final Pattern EXCLUDED =
             Pattern.compile("ip filter INPUT|\\S+ (firewalld|mure|mure_ports) \\S+|(ip6|bridge|arp) .*");
 
     private static final String COMMENT = "comment \"names for containers, by Mure\"";
-    private static final Pattern OURS = Pattern.compile(COMMENT + " # handle (\\d+)");
+    private static final Pattern MURE_RULE = Pattern.compile(COMMENT + " # handle (\\d+)");
 
     private final CommandRunner commands;
-    private final Set<String> refusing = new HashSet<>();
+    private final Set<String> failedChains = new HashSet<>();
 
     InputChains(CommandRunner commands) {
         this.commands = commands;
     }
 
     /** Adds the accept rule to each chain that needs it and lacks it. */
-    void letPass() throws IOException, InterruptedException {
-        for (String chain : all()) {
+    void addAcceptRules() throws IOException, InterruptedException {
+        for (String chain : listChains()) {
             try {
-                letPass(chain);
+                addAcceptRules(chain);
             } catch (IOException e) {
-                if (refusing.add(chain)) {
+                if (failedChains.add(chain)) {
                     log.warn("Containers may not reach this node's name server: {}", e.getMessage());
                 }
             }
         }
     }
 
-    private void letPass(String chain) throws IOException, InterruptedException {
-        String rules = rules(chain);
-        if (DROPS.matcher(rules).find() && !rules.contains(COMMENT)) {
+    private void addAcceptRules(String chain) throws IOException, InterruptedException {
+        String rules = listRules(chain);
+        if (DROPS_BY_DEFAULT.matcher(rules).find() && !rules.contains(COMMENT)) {
             run("insert rule " + chain + " meta mark & " + MarkRule.MARK + " == " + MarkRule.MARK + " accept "
                     + COMMENT);
             log.info("Containers may ask this node for names by a rule in the chain {} of nftables", chain);
         }
     }
 
-    void forget() throws IOException, InterruptedException {
-        for (String chain : all()) {
-            Matcher ours = OURS.matcher(rules(chain));
-            while (ours.find()) {
-                run("delete rule " + chain + " handle " + ours.group(1));
+    void removeAcceptRules() throws IOException, InterruptedException {
+        for (String chain : listChains()) {
+            Matcher mureRule = MURE_RULE.matcher(listRules(chain));
+            while (mureRule.find()) {
+                run("delete rule " + chain + " handle " + mureRule.group(1));
             }
         }
     }
 
-    private List<String> all() throws IOException, InterruptedException {
+    private List<String> listChains() throws IOException, InterruptedException {
         return parse(commands.run("nft", "list", "chains"));
     }
 
     /** Returns the input chains, each as its family, table and name. */
     static List<String> parse(String text) {
-        List<String> found = new ArrayList<>();
+        List<String> chains = new ArrayList<>();
         String table = "";
         String chain = "";
         for (String line : text.split("\n", -1)) {
-            Matcher begins = TABLE.matcher(line);
-            Matcher next = CHAIN.matcher(line);
-            if (begins.matches()) {
-                table = begins.group(1);
-            } else if (next.matches()) {
-                chain = table + " " + next.group(1);
-            } else if (INPUT.matcher(line).matches() && !NOT_MEANT.matcher(chain).matches()) {
-                found.add(chain);
+            Matcher tableMatch = TABLE.matcher(line);
+            Matcher chainMatch = CHAIN.matcher(line);
+            if (tableMatch.matches()) {
+                table = tableMatch.group(1);
+            } else if (chainMatch.matches()) {
+                chain = table + " " + chainMatch.group(1);
+            } else if (INPUT_HOOK.matcher(line).matches() && !EXCLUDED.matcher(chain).matches()) {
+                chains.add(chain);
             }
         }
-        return found;
+        return chains;
     }
 
-    private String rules(String chain) throws IOException, InterruptedException {
+    private String listRules(String chain) throws IOException, InterruptedException {
         return commands.run("list chain " + chain, List.of("nft", "-a", "-f", "-"));
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.agent.network;
 
 import dev.mure.agent.network.DataPath.Bridge;
-import dev.mure.agent.network.DataPath.Way;
+import dev.mure.agent.network.DataPath.KernelRoute;
 import dev.mure.agent.network.HostNetworkState.Link;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,20 +15,20 @@ import java.util.stream.Stream;
 /** Reconciles the kernel's interfaces, routes and sysctls with the data path, and leaves foreign ones untouched. */
 final class KernelConfigurator {
 
-    private static final Duration RECENT = Duration.ofSeconds(5);
+    private static final Duration MAX_CACHE_AGE = Duration.ofSeconds(5);
 
     private final CommandRunner commands;
     private final NodeNetworks.Settings settings;
     private final String device;
-    private final NftablesTable rules;
-    private Optional<MeshLink> mesh = Optional.empty();
-    private Optional<Seen> seen = Optional.empty();
+    private final NftablesTable nftables;
+    private Optional<MeshLink> meshLink = Optional.empty();
+    private Optional<Cached> cached = Optional.empty();
 
     /**
      * The last applied configuration, with the host state on which it was based and the time of the last full
      * reconciliation.
      */
-    private record Seen(Made made, HostNetworkState machine, long at) {}
+    private record Cached(Applied applied, HostNetworkState host, long cachedNanos) {}
 
     /**
      * The configuration that was applied to the kernel.
@@ -40,45 +40,45 @@ final class KernelConfigurator {
      * @param conflictingRoutes foreign routes that take precedence over Mure's
      * @param startedNanos when the host state was read, per {@link System#nanoTime}
      */
-    record Made(NetworkTable table, DataPath path, int mtu, Set<String> bridges, List<HostNetworkState.Way> detours,
-            long begun) {}
+    record Applied(NetworkTable table, DataPath path, int mtu, Set<String> bridges, List<HostNetworkState.HostRoute> conflictingRoutes,
+            long startedNanos) {}
 
     KernelConfigurator(CommandRunner commands, NodeNetworks.Settings settings) {
         this.commands = commands;
         this.settings = settings;
         this.device = settings.device();
-        this.rules = new NftablesTable(commands, device);
+        this.nftables = new NftablesTable(commands, device);
     }
 
     /** Reads the host state and applies the differences. */
-    Made make(NetworkTable table) throws IOException, InterruptedException {
-        seen = Optional.empty();
-        long begun = System.nanoTime();
-        HostNetworkState machine = look(commands);
-        DataPath path = DataPath.of(table, settings.nodeId(), device, machine);
-        rules.make(path);
-        MeshLink link = mesh();
-        if (machine.link(device).isEmpty()) {
-            link.make();
-            machine = look(commands);
+    Applied reconcile(NetworkTable table) throws IOException, InterruptedException {
+        cached = Optional.empty();
+        long startedNanos = System.nanoTime();
+        HostNetworkState host = readHostState(commands);
+        DataPath path = DataPath.of(table, settings.nodeId(), device, host);
+        nftables.reconcile(path);
+        MeshLink link = meshLink();
+        if (host.link(device).isEmpty()) {
+            link.create();
+            host = readHostState(commands);
         }
-        int mtu = link.set(path, machine);
+        int mtu = link.configure(path, host);
         List<Bridge> bridges = new ArrayList<>();
         for (Bridge bridge : path.bridges()) {
-            if (machine.link(bridge.device()).filter(Link::up).isPresent()) {
+            if (host.link(bridge.device()).filter(Link::up).isPresent()) {
                 bridges.add(bridge);
             }
         }
-        settings(bridges);
-        List<String> changes = changes(path, bridges, machine, device);
+        applySysctls(bridges);
+        List<String> changes = ipCommands(path, bridges, host, device);
         if (!changes.isEmpty()) {
             String _ = commands.run(String.join("\n", changes) + "\n", List.of("ip", "-batch", "-"));
         }
-        Made made = new Made(table, path, mtu,
+        Applied applied = new Applied(table, path, mtu,
                 bridges.stream().map(Bridge::device).collect(Collectors.toUnmodifiableSet()),
-                ConflictingRoutes.find(commands, path, machine), begun);
-        seen = Optional.of(new Seen(made, machine, System.nanoTime()));
-        return made;
+                ConflictingRoutes.find(commands, path, host), startedNanos);
+        cached = Optional.of(new Cached(applied, host, System.nanoTime()));
+        return applied;
     }
 
     /**
@@ -86,36 +86,36 @@ final class KernelConfigurator {
      * targets of virtual IPs have changed and a full reconciliation ran recently; otherwise does nothing and returns
      * empty.
      */
-    Optional<Made> makeQuickly(NetworkTable table) throws IOException, InterruptedException {
-        Optional<Seen> recent = seen.filter(before -> System.nanoTime() - before.at < RECENT.toNanos()
-                && before.made.table.mesh().equals(table.mesh())
-                && !before.made.table.saysTheSame(table));
+    Optional<Applied> updateVirtualIps(NetworkTable table) throws IOException, InterruptedException {
+        Optional<Cached> recent = cached.filter(previous -> System.nanoTime() - previous.cachedNanos < MAX_CACHE_AGE.toNanos()
+                && previous.applied.table.mesh().equals(table.mesh())
+                && !previous.applied.table.isEquivalentTo(table));
         if (recent.isEmpty()) {
             return Optional.empty();
         }
-        Seen before = recent.get();
-        seen = Optional.empty();
-        DataPath path = DataPath.of(table, settings.nodeId(), device, before.machine);
-        rules.replace(path);
-        Made made = new Made(table, path, before.made.mtu, before.made.bridges, before.made.detours, before.made.begun);
-        seen = Optional.of(new Seen(made, before.machine, before.at));
-        return Optional.of(made);
+        Cached previous = recent.get();
+        cached = Optional.empty();
+        DataPath path = DataPath.of(table, settings.nodeId(), device, previous.host);
+        nftables.replace(path);
+        Applied applied = new Applied(table, path, previous.applied.mtu, previous.applied.bridges, previous.applied.conflictingRoutes, previous.applied.startedNanos);
+        cached = Optional.of(new Cached(applied, previous.host, previous.cachedNanos));
+        return Optional.of(applied);
     }
 
     /** True if the mesh interface exists, even if an earlier agent created it. */
     boolean hasMesh() throws IOException, InterruptedException {
-        return commands.has("ip") && look(commands).link(device).isPresent();
+        return commands.isInstalled("ip") && readHostState(commands).link(device).isPresent();
     }
 
-    private MeshLink mesh() throws IOException {
-        if (mesh.isEmpty()) {
-            mesh = Optional
+    private MeshLink meshLink() throws IOException {
+        if (meshLink.isEmpty()) {
+            meshLink = Optional
                     .of(new MeshLink(commands, device, settings.port().getAsInt(), MeshKey.open(settings.keyFile())));
         }
-        return mesh.get();
+        return meshLink.get();
     }
 
-    static HostNetworkState look(CommandRunner commands) throws IOException, InterruptedException {
+    static HostNetworkState readHostState(CommandRunner commands) throws IOException, InterruptedException {
         return HostNetworkState.parse(commands.run("ip", "-j", "-d", "addr"),
                 commands.run("ip", "-j", "-4", "route", "show", "table", "all"));
     }
@@ -124,27 +124,27 @@ final class KernelConfigurator {
      * Returns the {@code ip} batch commands that update the routes and the handling of packets between the containers
      * of a bridge.
      */
-    static List<String> changes(DataPath path, List<Bridge> bridges, HostNetworkState machine, String device) {
+    static List<String> ipCommands(DataPath path, List<Bridge> bridges, HostNetworkState host, String device) {
         List<String> changes = new ArrayList<>();
-        List<Way> wanted = Stream.concat(path.ways().stream(), bridges.stream().map(Bridge::way)).toList();
-        List<Way> present = machine.routes().stream()
-                .filter(HostNetworkState.Way::main)
-                .map(way -> new Way(way.to(), way.device(), way.source()))
+        List<KernelRoute> desired = Stream.concat(path.routes().stream(), bridges.stream().map(Bridge::localRoute)).toList();
+        List<KernelRoute> actual = host.routes().stream()
+                .filter(HostNetworkState.HostRoute::main)
+                .map(route -> new KernelRoute(route.destination(), route.device(), route.source()))
                 .toList();
-        wanted.stream()
-                .filter(way -> !present.contains(way))
-                .forEach(way -> changes
-                        .add("route replace " + way.to() + " dev " + way.device() + " src " + way.source()));
-        present.stream()
-                .filter(way -> way.device().equals(device)
-                        && wanted.stream().noneMatch(other -> other.to().equals(way.to())))
-                .forEach(way -> changes.add("route del " + way.to() + " dev " + device));
+        desired.stream()
+                .filter(route -> !actual.contains(route))
+                .forEach(route -> changes
+                        .add("route replace " + route.destination() + " dev " + route.device() + " src " + route.source()));
+        actual.stream()
+                .filter(route -> route.device().equals(device)
+                        && desired.stream().noneMatch(other -> other.destination().equals(route.destination())))
+                .forEach(route -> changes.add("route del " + route.destination() + " dev " + device));
         for (Bridge bridge : bridges) {
-            if (machine.link(bridge.device()).filter(Link::filtered).isEmpty()) {
+            if (host.link(bridge.device()).filter(Link::filtered).isEmpty()) {
                 changes.add("link set dev " + bridge.device() + " type bridge nf_call_iptables 1");
             }
             // A task that connects to its service's virtual IP may be routed to itself.
-            machine.links().stream()
+            host.links().stream()
                     .filter(link -> link.master().equals(bridge.device()) && !link.hairpin())
                     .forEach(link -> changes.add("link set dev " + link.name() + " type bridge_slave hairpin on"));
         }
@@ -152,7 +152,7 @@ final class KernelConfigurator {
     }
 
     /** Enables forwarding, and proxy ARP without delay for containers on other nodes. */
-    private void settings(List<Bridge> bridges) throws IOException, InterruptedException {
+    private void applySysctls(List<Bridge> bridges) throws IOException, InterruptedException {
         StringBuilder script = new StringBuilder("""
                 set -e
                 cd /proc/sys/net
@@ -179,16 +179,16 @@ final class KernelConfigurator {
     }
 
     /** Redirects DNS queries to other nodes when the agent exits. Everything else keeps working. */
-    void leaveNamesToOthers() throws IOException, InterruptedException {
-        rules.leaveNamesToOthers();
+    void failOverDns() throws IOException, InterruptedException {
+        nftables.failOverDns();
     }
 
     /** Removes everything that was configured. Idempotent. */
     void clear() throws IOException, InterruptedException {
-        rules.clear();
-        if (look(commands).link(device).isPresent()) {
+        nftables.clear();
+        if (readHostState(commands).link(device).isPresent()) {
             String _ = commands.run("ip", "link", "del", device);
         }
-        mesh = Optional.empty();
+        meshLink = Optional.empty();
     }
 }

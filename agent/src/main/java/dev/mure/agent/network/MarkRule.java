@@ -15,7 +15,7 @@ final class MarkRule {
      * Docker's chain for user rules. An engine that filters without iptables has no such chain, and an engine that has
      * not started yet creates it later.
      */
-    static final String DOCKER = "DOCKER-USER";
+    static final String DOCKER_USER = "DOCKER-USER";
     /** The chain for packets addressed to the host's own processes. */
     static final String INPUT = "INPUT";
 
@@ -27,14 +27,14 @@ final class MarkRule {
         this.chain = chain;
     }
 
-    void have() throws IOException, InterruptedException {
-        if (commands.has("iptables") && !run("-C")) {
+    void ensure() throws IOException, InterruptedException {
+        if (commands.isInstalled("iptables") && !run("-C")) {
             boolean _ = run("-I");
         }
     }
 
     void remove() throws IOException, InterruptedException {
-        while (commands.has("iptables") && run("-D")) {
+        while (commands.isInstalled("iptables") && run("-D")) {
             // Normally there is one rule, but it may have been duplicated.
         }
     }

@@ -19,15 +19,15 @@ import javax.crypto.KeyAgreement;
 final class MeshKey {
 
     private static final String CURVE = "X25519";
-    private static final int BYTES = 32;
+    private static final int KEY_BYTES = 32;
     /** The X25519 base point, of which every public key is a multiple. */
     private static final BigInteger BASE_POINT = BigInteger.valueOf(9);
 
-    private final String secret;
+    private final String privateKey;
     private final byte[] publicKey;
 
-    private MeshKey(String secret, byte[] publicKey) {
-        this.secret = secret;
+    private MeshKey(String privateKey, byte[] publicKey) {
+        this.privateKey = privateKey;
         this.publicKey = publicKey;
     }
 
@@ -37,33 +37,33 @@ final class MeshKey {
             if (!Files.exists(file)) {
                 boolean _ = DurableFile.createIfAbsent(file, Base64.getEncoder().encodeToString(generate()) + "\n");
             }
-            String secret = Files.readString(file).strip();
-            byte[] bytes = Base64.getDecoder().decode(secret);
-            if (bytes.length != BYTES) {
+            String privateKey = Files.readString(file).strip();
+            byte[] bytes = Base64.getDecoder().decode(privateKey);
+            if (bytes.length != KEY_BYTES) {
                 throw new IllegalArgumentException(bytes.length + " bytes");
             }
-            return new MeshKey(secret, publicKey(bytes));
+            return new MeshKey(privateKey, publicKey(bytes));
         } catch (IllegalArgumentException | GeneralSecurityException e) {
             throw new IOException(file + " holds no key of WireGuard: remove it, and the node gets another one", e);
         }
     }
 
     private static byte[] generate() throws GeneralSecurityException {
-        XECPrivateKey made = (XECPrivateKey) KeyPairGenerator.getInstance(CURVE).generateKeyPair().getPrivate();
-        return made.getScalar().orElseThrow();
+        XECPrivateKey generated = (XECPrivateKey) KeyPairGenerator.getInstance(CURVE).generateKeyPair().getPrivate();
+        return generated.getScalar().orElseThrow();
     }
 
-    private static byte[] publicKey(byte[] secret) throws GeneralSecurityException {
-        KeyFactory keys = KeyFactory.getInstance(CURVE);
-        KeyAgreement product = KeyAgreement.getInstance(CURVE);
-        product.init(keys.generatePrivate(new XECPrivateKeySpec(NamedParameterSpec.X25519, secret)));
-        product.doPhase(keys.generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, BASE_POINT)), true);
-        return product.generateSecret();
+    private static byte[] publicKey(byte[] privateKey) throws GeneralSecurityException {
+        KeyFactory keyFactory = KeyFactory.getInstance(CURVE);
+        KeyAgreement agreement = KeyAgreement.getInstance(CURVE);
+        agreement.init(keyFactory.generatePrivate(new XECPrivateKeySpec(NamedParameterSpec.X25519, privateKey)));
+        agreement.doPhase(keyFactory.generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, BASE_POINT)), true);
+        return agreement.generateSecret();
     }
 
     /** Returns the private key in Base64; only for configuring WireGuard. */
-    String secret() {
-        return secret;
+    String privateKey() {
+        return privateKey;
     }
 
     byte[] publicKey() {

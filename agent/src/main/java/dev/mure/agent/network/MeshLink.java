@@ -15,23 +15,23 @@ final class MeshLink {
     /** Keeps firewalls between nodes open, and makes a restarted node contact its peers immediately. */
     private static final int KEEPALIVE_SECONDS = 25;
 
-    static final String COMPLETE = "# complete";
+    static final String END_MARKER = "# complete";
     /**
      * Applies the configuration only if it arrived completely. Otherwise an agent that is killed before writing it
      * would leave the interface without key and peers until the agent restarts.
      */
-    static final String SYNC = "config=$(cat); case $config in *'" + COMPLETE
+    static final String SYNC_SCRIPT = "config=$(cat); case $config in *'" + END_MARKER
             + "') printf '%s\\n' \"$config\" | wg syncconf \"$0\" /dev/stdin ;; esac";
 
     private final CommandRunner commands;
     private final String device;
     private final int port;
     private final MeshKey key;
-    private final PeerAddressResolver places = new PeerAddressResolver();
-    private Optional<Told> told = Optional.empty();
+    private final PeerAddressResolver resolver = new PeerAddressResolver();
+    private Optional<AppliedConfig> applied = Optional.empty();
 
     /** The configuration last applied to WireGuard, with the inputs whose change requires applying it again. */
-    private record Told(int index, List<String> ownAddresses, String config) {}
+    private record AppliedConfig(int interfaceIndex, List<String> hostAddresses, String config) {}
 
     MeshLink(CommandRunner commands, String device, int port, MeshKey key) {
         this.commands = commands;
@@ -41,11 +41,11 @@ final class MeshLink {
     }
 
     /** Creates the interface; falls back to {@code wireguard-go} if the kernel cannot. */
-    void make() throws IOException, InterruptedException {
+    void create() throws IOException, InterruptedException {
         try {
             String _ = commands.run("ip", "link", "add", device, "type", "wireguard");
         } catch (IOException e) {
-            if (!commands.has("wireguard-go")) {
+            if (!commands.isInstalled("wireguard-go")) {
                 throw e;
             }
             // In its own session the process outlives the agent, no matter how the agent is terminated.
@@ -58,20 +58,20 @@ final class MeshLink {
      *
      * @return the MTU
      */
-    int set(DataPath path, HostNetworkState machine) throws IOException, InterruptedException {
-        Link link = machine.link(device).orElseThrow(() -> new IOException("interface " + device + " is gone"));
-        Told now = new Told(link.index(), machine.ownAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
-        if (!told.equals(Optional.of(now))) {
-            if (told.isPresent()) {
+    int configure(DataPath path, HostNetworkState host) throws IOException, InterruptedException {
+        Link link = host.link(device).orElseThrow(() -> new IOException("interface " + device + " is gone"));
+        AppliedConfig desired = new AppliedConfig(link.index(), host.hostAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
+        if (!applied.equals(Optional.of(desired))) {
+            if (applied.isPresent()) {
                 // Re-enabling the keep-alive sends a packet immediately, from which the peers learn this node's current
                 // address.
                 String _ = sync(config(path.peers(), 0));
             }
-            String _ = sync(now.config);
-            told = Optional.of(now);
+            String _ = sync(desired.config);
+            applied = Optional.of(desired);
         }
-        int mtu = machine.meshMtu(path.peers().stream()
-                .flatMap(peer -> places.of(peer.place()).stream())
+        int mtu = host.meshMtu(path.peers().stream()
+                .flatMap(peer -> resolver.resolve(peer.endpoint()).stream())
                 .map(NodeAddress::host)
                 .toList());
         if (!link.up() || link.mtu() != mtu) {
@@ -85,19 +85,19 @@ final class MeshLink {
     }
 
     private String sync(String config) throws IOException, InterruptedException {
-        return commands.run(config + COMPLETE, List.of("sh", "-c", SYNC, device));
+        return commands.run(config + END_MARKER, List.of("sh", "-c", SYNC_SCRIPT, device));
     }
 
     private String config(List<Peer> peers, int keepalive) {
-        return "[Interface]\nPrivateKey = " + key.secret() + "\nListenPort = " + port + "\n"
+        return "[Interface]\nPrivateKey = " + key.privateKey() + "\nListenPort = " + port + "\n"
                 + peers.stream().map(peer -> config(peer, keepalive)).collect(Collectors.joining());
     }
 
     private String config(Peer peer, int keepalive) {
-        return "[Peer]\nPublicKey = " + peer.key() + "\n"
-                + places.of(peer.place()).map(place -> "Endpoint = " + place + "\n").orElse("")
+        return "[Peer]\nPublicKey = " + peer.publicKey() + "\n"
+                + resolver.resolve(peer.endpoint()).map(endpoint -> "Endpoint = " + endpoint + "\n").orElse("")
                 + "AllowedIPs = "
-                + peer.ranges().stream().map(AddressRange::toString).collect(Collectors.joining(", "))
+                + peer.allowedIps().stream().map(AddressRange::toString).collect(Collectors.joining(", "))
                 + "\nPersistentKeepalive = " + keepalive + "\n";
     }
 }

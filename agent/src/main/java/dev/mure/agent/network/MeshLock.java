@@ -41,7 +41,7 @@ final class MeshLock implements AutoCloseable {
     }
 
     /** Acquires the lock if it is free; returns true if this instance holds it. */
-    synchronized boolean take() throws IOException {
+    synchronized boolean tryAcquire() throws IOException {
         if (lock.isEmpty()) {
             FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             try {

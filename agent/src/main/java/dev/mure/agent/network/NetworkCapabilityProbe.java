@@ -15,15 +15,15 @@ import java.util.regex.Pattern;
 /** Checks whether a host supports overlay networks, without changing anything. */
 final class NetworkCapabilityProbe {
 
-    private static final Pattern RIGHTS = Pattern.compile("(?m)^CapEff:\\s*([0-9a-f]+)$");
-    private static final int CHANGE_NETWORKS = 12;
+    private static final Pattern EFFECTIVE_CAPABILITIES = Pattern.compile("(?m)^CapEff:\\s*([0-9a-f]+)$");
+    private static final int CAP_NET_ADMIN = 12;
     /** The required executables, with the packages that provide them. */
-    private static final Map<String, String> NEEDED =
+    private static final Map<String, String> REQUIRED_TOOLS =
             new TreeMap<>(Map.of("ip", "iproute2", "nft", "nftables", "wg", "wireguard-tools"));
 
     private final Path root;
     private final CommandRunner commands;
-    private boolean tried;
+    private boolean rulesAccepted;
 
     /**
      * @param root the directory that contains {@code proc}, {@code sys}, {@code dev} and {@code lib}
@@ -34,23 +34,23 @@ final class NetworkCapabilityProbe {
     }
 
     /** Returns a one-line description of the first missing prerequisite; empty if none is missing. */
-    Optional<String> trouble() throws InterruptedException {
-        if (!mayChangeNetworks()) {
+    Optional<String> findProblem() throws InterruptedException {
+        if (!hasNetAdmin()) {
             return Optional.of("the agent does not run as root");
         }
-        for (Map.Entry<String, String> program : NEEDED.entrySet()) {
-            if (!commands.has(program.getKey())) {
+        for (Map.Entry<String, String> program : REQUIRED_TOOLS.entrySet()) {
+            if (!commands.isInstalled(program.getKey())) {
                 return Optional.of(program.getKey() + " is missing: install the package " + program.getValue());
             }
         }
-        Optional<String> refusal = refusal();
-        if (refusal.isPresent()) {
-            return refusal;
+        Optional<String> rulesError = checkRules();
+        if (rulesError.isPresent()) {
+            return rulesError;
         }
         if (new NetworkTools(root).kernelHasWireGuard()) {
             return Optional.empty();
         }
-        if (!commands.has("wireguard-go")) {
+        if (!commands.isInstalled("wireguard-go")) {
             return Optional.of("the kernel has no WireGuard: install the package wireguard-go");
         }
         return Files.exists(root.resolve("dev/net/tun"))
@@ -63,11 +63,11 @@ final class NetworkCapabilityProbe {
      * Dry-runs sample rules until the kernel has accepted them once. Version numbers are unreliable, because
      * distributions backport features to older kernels.
      */
-    private Optional<String> refusal() throws InterruptedException {
-        if (!tried) {
+    private Optional<String> checkRules() throws InterruptedException {
+        if (!rulesAccepted) {
             try {
-                String _ = commands.run(OverlayFirewall.example().text(), List.of("nft", "--check", "-f", "-"));
-                tried = true;
+                String _ = commands.run(OverlayFirewall.example().render(), List.of("nft", "--check", "-f", "-"));
+                rulesAccepted = true;
             } catch (IOException e) {
                 return Optional.of("the kernel or nftables is too old for the rules of networks: " + e.getMessage());
             }
@@ -77,12 +77,12 @@ final class NetworkCapabilityProbe {
 
     /** True if the agent can install nftables rules. */
     boolean canFilter() {
-        return mayChangeNetworks() && commands.has("nft");
+        return hasNetAdmin() && commands.isInstalled("nft");
     }
 
-    private boolean mayChangeNetworks() {
-        Matcher rights = RIGHTS.matcher(read(root.resolve("proc/self/status")));
-        return rights.find() && new BigInteger(rights.group(1), 16).testBit(CHANGE_NETWORKS);
+    private boolean hasNetAdmin() {
+        Matcher capabilities = EFFECTIVE_CAPABILITIES.matcher(read(root.resolve("proc/self/status")));
+        return capabilities.find() && new BigInteger(capabilities.group(1), 16).testBit(CAP_NET_ADMIN);
     }
 
     private static String read(Path file) {

@@ -23,14 +23,14 @@ final class NetworkReadiness implements AutoCloseable {
     private final NodeNetworks.Settings settings;
     private final CommandRunner commands;
     private final Optional<DockerNetworks> engine;
-    private final NetworkCapabilityProbe abilities;
+    private final NetworkCapabilityProbe probe;
     private final MeshLock lock;
 
     NetworkReadiness(NodeNetworks.Settings settings, CommandRunner commands, Optional<DockerNetworks> engine) {
         this.settings = settings;
         this.commands = commands;
         this.engine = engine;
-        this.abilities = new NetworkCapabilityProbe(Path.of("/"), commands);
+        this.probe = new NetworkCapabilityProbe(Path.of("/"), commands);
         this.lock = MeshLock.of(settings.device());
     }
 
@@ -40,17 +40,17 @@ final class NetworkReadiness implements AutoCloseable {
      * @param conflictingRoutes foreign routes that take precedence over Mure's
      * @param outdated ids of the networks whose bridges must be recreated
      */
-    NetworkMembership membership(List<HostNetworkState.Way> detours, List<String> outdated) throws InterruptedException {
+    NetworkMembership membership(List<HostNetworkState.HostRoute> conflictingRoutes, List<String> outdated) throws InterruptedException {
         try {
-            Optional<String> trouble = trouble();
-            if (trouble.isPresent()) {
-                return refused(trouble.get());
+            Optional<String> problem = findProblem();
+            if (problem.isPresent()) {
+                return unavailable(problem.get());
             }
             Set<MachineRange> ranges = new LinkedHashSet<>();
-            detours.forEach(way -> ranges.add(range(way).setInFront(true).build()));
-            for (HostNetworkState.Way way : KernelConfigurator.look(commands).foreign()) {
-                if (!detours.contains(way)) {
-                    ranges.add(range(way).build());
+            conflictingRoutes.forEach(route -> ranges.add(range(route).setInFront(true).build()));
+            for (HostNetworkState.HostRoute route : KernelConfigurator.readHostState(commands).foreignRoutes()) {
+                if (!conflictingRoutes.contains(route)) {
+                    ranges.add(range(route).build());
                 }
             }
             return NetworkMembership.newBuilder().addAllRanges(ranges).addAllOutdatedNetworkIds(outdated)
@@ -58,43 +58,43 @@ final class NetworkReadiness implements AutoCloseable {
                     .build();
         } catch (IOException e) {
             log.debug("No part in networks", e);
-            return refused(String.valueOf(e.getMessage()));
+            return unavailable(String.valueOf(e.getMessage()));
         }
     }
 
-    private static MachineRange.Builder range(HostNetworkState.Way way) {
-        return MachineRange.newBuilder().setSubnet(way.to().toString()).setInterface(way.device());
+    private static MachineRange.Builder range(HostNetworkState.HostRoute route) {
+        return MachineRange.newBuilder().setSubnet(route.destination().toString()).setInterface(route.device());
     }
 
-    private static NetworkMembership refused(String trouble) {
-        return NetworkMembership.newBuilder().setTrouble(trouble).build();
+    private static NetworkMembership unavailable(String problem) {
+        return NetworkMembership.newBuilder().setTrouble(problem).build();
     }
 
     /** Returns a one-line reason why the node cannot participate; empty if it can. */
-    Optional<String> trouble() throws IOException, InterruptedException {
+    Optional<String> findProblem() throws IOException, InterruptedException {
         if (engine.isEmpty()) {
             return Optional.of("its tasks are processes, not containers");
         }
-        Optional<String> trouble = abilities.trouble();
-        if (trouble.isEmpty()) {
-            trouble = engine.get().obstacle();
+        Optional<String> problem = probe.findProblem();
+        if (problem.isEmpty()) {
+            problem = engine.get().findProblem();
         }
-        return trouble.isPresent() || lock.take() ? trouble : Optional.of(taken());
+        return problem.isPresent() || lock.tryAcquire() ? problem : Optional.of(lockHeldMessage());
     }
 
     /** Acquires the mesh lock; fails if another agent on this host holds it. */
-    void require() throws IOException {
-        if (!lock.take()) {
-            throw new IOException(taken());
+    void requireLock() throws IOException {
+        if (!lock.tryAcquire()) {
+            throw new IOException(lockHeldMessage());
         }
     }
 
-    private String taken() {
+    private String lockHeldMessage() {
         return "another agent of this machine has the interface " + settings.device();
     }
 
     /** Releases the mesh lock and deletes its file. */
-    void remove() throws IOException {
+    void removeLock() throws IOException {
         lock.remove();
     }
 

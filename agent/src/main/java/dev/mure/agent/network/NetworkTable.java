@@ -12,7 +12,7 @@ public record NetworkTable(Mesh mesh, List<Route> routes) {
     }
 
     /** True if both tables result in the same network configuration. Most route changes affect only published ports. */
-    boolean saysTheSame(NetworkTable other) {
+    boolean isEquivalentTo(NetworkTable other) {
         return mesh.equals(other.mesh) && VirtualIps.of(this).equals(VirtualIps.of(other));
     }
 }

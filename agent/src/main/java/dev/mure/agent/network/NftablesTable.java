@@ -20,9 +20,9 @@ final class NftablesTable {
     private final List<MarkRule> markRules;
     private final InputChains inputChains;
     private final FirewalldZone zone;
-    private Optional<DataPath> made = Optional.empty();
+    private Optional<DataPath> applied = Optional.empty();
     /** Removed targets whose conntrack entries have not been deleted yet. */
-    private final Set<String> left = new HashSet<>();
+    private final Set<String> staleTargets = new HashSet<>();
 
     /**
      * @param device the mesh interface
@@ -30,46 +30,46 @@ final class NftablesTable {
     NftablesTable(CommandRunner commands, String device) {
         this.commands = commands;
         this.markRules =
-                List.of(new MarkRule(commands, MarkRule.DOCKER), new MarkRule(commands, MarkRule.INPUT));
+                List.of(new MarkRule(commands, MarkRule.DOCKER_USER), new MarkRule(commands, MarkRule.INPUT));
         this.inputChains = new InputChains(commands);
         this.zone = new FirewalldZone(commands, List.of(device, HairpinLink.DEVICE));
     }
 
     /** Installs the table if it is missing or outdated, and restores the rules in other firewalls. */
-    void make(DataPath path) throws IOException, InterruptedException {
-        boolean there = isThere();
-        if (there && made.isEmpty()) {
-            left.addAll(targetsBefore());
+    void reconcile(DataPath path) throws IOException, InterruptedException {
+        boolean installed = isInstalled();
+        if (installed && applied.isEmpty()) {
+            staleTargets.addAll(installedTargets());
         }
-        if (!there || !made.map(DataPath::firewall).equals(Optional.of(path.firewall()))) {
+        if (!installed || !applied.map(DataPath::firewall).equals(Optional.of(path.firewall()))) {
             replace(path);
         }
         for (MarkRule rule : markRules) {
-            rule.have();
+            rule.ensure();
         }
-        inputChains.letPass();
-        zone.enter();
+        inputChains.addAcceptRules();
+        zone.addInterfaces();
     }
 
     /** Replaces the whole table, and deletes the conntrack entries of targets that are no longer in it. */
     void replace(DataPath path) throws IOException, InterruptedException {
-        made.ifPresent(before -> left.addAll(before.targets()));
+        applied.ifPresent(previous -> staleTargets.addAll(previous.targets()));
         String _ = commands.run(path.firewall(), List.of("nft", "-f", "-"));
-        made = Optional.of(path);
-        left.removeAll(path.targets());
-        for (String address : List.copyOf(left)) {
-            forget(address);
-            left.remove(address);
+        applied = Optional.of(path);
+        staleTargets.removeAll(path.targets());
+        for (String address : List.copyOf(staleTargets)) {
+            deleteFlows(address);
+            staleTargets.remove(address);
         }
     }
 
     /** True if the table exists. A firewall reload flushes all tables. */
-    private boolean isThere() throws IOException, InterruptedException {
+    private boolean isInstalled() throws IOException, InterruptedException {
         return commands.run("nft", "list", "tables", "ip").lines().anyMatch(("table ip " + OverlayFirewall.TABLE)::equals);
     }
 
     /** Returns the targets in the installed table, which an earlier agent created. */
-    private Set<String> targetsBefore() throws IOException, InterruptedException {
+    private Set<String> installedTargets() throws IOException, InterruptedException {
         return TARGETS.matcher(commands.run("nft", "list", "table", "ip", OverlayFirewall.TABLE))
                 .results()
                 .flatMap(line -> ADDRESS.matcher(line.group()).results())
@@ -81,16 +81,16 @@ final class NftablesTable {
      * Deletes the flows to an address. Otherwise a UDP flow would stick to it for as long as datagrams arrive, and so
      * would a TCP connection attempt that is retried from the same port.
      */
-    private void forget(String address) throws IOException, InterruptedException {
-        if (commands.has("conntrack")) {
-            forget("-p", "udp", "-r", address);
-            forget("-p", "tcp", "--state", "SYN_SENT", "-r", address);
+    private void deleteFlows(String address) throws IOException, InterruptedException {
+        if (commands.isInstalled("conntrack")) {
+            deleteFlows("-p", "udp", "-r", address);
+            deleteFlows("-p", "tcp", "--state", "SYN_SENT", "-r", address);
         }
     }
 
-    private void forget(String... flows) throws IOException, InterruptedException {
+    private void deleteFlows(String... filter) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("conntrack", "-D"));
-        command.addAll(List.of(flows));
+        command.addAll(List.of(filter));
         try {
             String _ = commands.run("", command);
         } catch (IOException e) {
@@ -101,22 +101,22 @@ final class NftablesTable {
     }
 
     /** Redirects DNS queries to other nodes when the agent exits. Everything else keeps working. */
-    void leaveNamesToOthers() throws IOException, InterruptedException {
-        if (made.isPresent()) {
-            String _ = commands.run(OverlayFirewall.AWAY, List.of("nft", "-f", "-"));
-            made = Optional.empty();
+    void failOverDns() throws IOException, InterruptedException {
+        if (applied.isPresent()) {
+            String _ = commands.run(OverlayFirewall.DNS_FAILOVER_RULES, List.of("nft", "-f", "-"));
+            applied = Optional.empty();
         }
     }
 
     void clear() throws IOException, InterruptedException {
-        if (isThere()) {
+        if (isInstalled()) {
             String _ = commands.run("nft", "delete", "table", "ip", OverlayFirewall.TABLE);
         }
-        made = Optional.empty();
+        applied = Optional.empty();
         for (MarkRule rule : markRules) {
             rule.remove();
         }
-        inputChains.forget();
-        zone.leave();
+        inputChains.removeAcceptRules();
+        zone.removeInterfaces();
     }
 }

@@ -31,8 +31,8 @@ public final class NodeNetworks implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(NodeNetworks.class);
 
     /** Bounds how long the rules stay missing after a firewall reload has flushed them. */
-    private static final Duration PERIOD = Duration.ofSeconds(5);
-    private static final Duration ENGINE_PERIOD = Duration.ofSeconds(15);
+    private static final Duration KERNEL_RESYNC_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration ENGINE_RESYNC_INTERVAL = Duration.ofSeconds(15);
 
     /**
      * Node-specific settings.
@@ -49,7 +49,7 @@ public final class NodeNetworks implements AutoCloseable {
     }
 
     /** The label that holds the overlay network's id on the engine's bridge. */
-    public static final String LABEL = "mure.network";
+    public static final String NETWORK_ID_LABEL = "mure.network";
 
     /** The WireGuard interface to the other nodes. */
     public static final String MESH_INTERFACE = "mure-wg";
@@ -57,23 +57,23 @@ public final class NodeNetworks implements AutoCloseable {
     private final Settings settings;
     private final Optional<DockerNetworks> engine;
     private final Optional<EngineBridges> bridges;
-    private final NetworkReadiness admission;
+    private final NetworkReadiness readiness;
     private final KernelConfigurator kernel;
-    private volatile Optional<Work> work = Optional.empty();
+    private volatile Optional<Loops> loops = Optional.empty();
     private volatile Optional<NetworkTable> table = Optional.empty();
-    private volatile Optional<KernelConfigurator.Made> made = Optional.empty();
-    private volatile CompletableFuture<Void> followed = new CompletableFuture<>();
+    private volatile Optional<KernelConfigurator.Applied> applied = Optional.empty();
+    private volatile CompletableFuture<Void> tableUpdated = new CompletableFuture<>();
 
-    private final AtomicBoolean changed = new AtomicBoolean();
+    private final AtomicBoolean needsFullReconcile = new AtomicBoolean();
     /** Signals that the membership has changed and should be reported soon. */
-    private final Semaphore news = new Semaphore(0);
-    private boolean ended;
+    private final Semaphore changeSignal = new Semaphore(0);
+    private boolean stopped;
 
     /**
      * The reconcile loops, which start with the first network. They are separate so that a slow engine does not delay
      * the kernel updates for which task stops wait.
      */
-    private record Work(ReconcileLoop kernel, ReconcileLoop engine) {}
+    private record Loops(ReconcileLoop kernel, ReconcileLoop engine) {}
 
     /**
      * Changes nothing on the host yet.
@@ -84,7 +84,7 @@ public final class NodeNetworks implements AutoCloseable {
         this.settings = settings;
         this.engine = engine;
         this.bridges = engine.map(EngineBridges::new);
-        this.admission = new NetworkReadiness(settings, commands, engine);
+        this.readiness = new NetworkReadiness(settings, commands, engine);
         this.kernel = new KernelConfigurator(commands, settings);
     }
 
@@ -93,82 +93,82 @@ public final class NodeNetworks implements AutoCloseable {
      * participate. May call the engine.
      */
     public NetworkMembership membership() throws InterruptedException {
-        return admission.membership(made.map(KernelConfigurator.Made::detours).orElse(List.of()),
+        return readiness.membership(applied.map(KernelConfigurator.Applied::conflictingRoutes).orElse(List.of()),
                 bridges.map(EngineBridges::outdated).orElse(List.of()));
     }
 
     /** Waits until the membership may have changed, at most for the timeout. */
-    public void awaitNews(Duration limit) throws InterruptedException {
-        boolean _ = news.tryAcquire(limit.toMillis(), TimeUnit.MILLISECONDS);
-        news.drainPermits();
+    public void awaitMembershipChange(Duration timeout) throws InterruptedException {
+        boolean _ = changeSignal.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        changeSignal.drainPermits();
     }
 
     /**
      * Sets the desired table. The future completes when the kernel has been updated, or immediately if this node does
      * not participate in networks. Does not block.
      */
-    public synchronized CompletableFuture<Void> follow(NetworkTable wanted) {
-        if (ended || !DataPath.concerns(wanted, settings.nodeId())) {
+    public synchronized CompletableFuture<Void> apply(NetworkTable desired) {
+        if (stopped || !DataPath.includesNode(desired, settings.nodeId())) {
             return CompletableFuture.completedFuture(null);
         }
-        if (table.filter(wanted::saysTheSame).isPresent()
-                && made.filter(ready -> wanted.saysTheSame(ready.table())).isPresent()) {
+        if (table.filter(desired::isEquivalentTo).isPresent()
+                && applied.filter(state -> desired.isEquivalentTo(state.table())).isPresent()) {
             return CompletableFuture.completedFuture(null);
         }
-        boolean sameNetworks = table.filter(known -> known.mesh().getNetworksList()
-                .equals(wanted.mesh().getNetworksList())).isPresent();
-        table = Optional.of(wanted);
-        Work running = work.orElseGet(() -> new Work(ReconcileLoop.start("networks", PERIOD, this::makeKernel),
-                ReconcileLoop.start("networks-of-engine", ENGINE_PERIOD, this::makeEngine)));
-        work = Optional.of(running);
-        CompletableFuture<Void> done = running.kernel.next();
+        boolean sameNetworks = table.filter(current -> current.mesh().getNetworksList()
+                .equals(desired.mesh().getNetworksList())).isPresent();
+        table = Optional.of(desired);
+        Loops running = loops.orElseGet(() -> new Loops(ReconcileLoop.start("networks", KERNEL_RESYNC_INTERVAL, this::reconcileKernel),
+                ReconcileLoop.start("networks-of-engine", ENGINE_RESYNC_INTERVAL, this::reconcileEngine)));
+        loops = Optional.of(running);
+        CompletableFuture<Void> done = running.kernel.nextPass();
         if (!sameNetworks) {
-            var _ = done.thenRun(running.engine::soon);
+            var _ = done.thenRun(running.engine::trigger);
         }
-        CompletableFuture<Void> waiting = followed;
-        followed = new CompletableFuture<>();
-        waiting.complete(null);
+        CompletableFuture<Void> previousSignal = tableUpdated;
+        tableUpdated = new CompletableFuture<>();
+        previousSignal.complete(null);
         return done;
     }
 
-    private void makeKernel() throws IOException, InterruptedException {
-        admission.require();
-        NetworkTable wanted = table.orElseThrow();
-        boolean look = changed.getAndSet(false);
-        Optional<KernelConfigurator.Made> quick = look ? Optional.empty() : kernel.makeQuickly(wanted);
-        List<HostNetworkState.Way> before = made.map(KernelConfigurator.Made::detours).orElse(List.of());
-        KernelConfigurator.Made now = quick.isPresent() ? quick.get() : kernel.make(wanted);
-        made = Optional.of(now);
-        if (!now.detours().equals(before)) {
-            log.warn("Routes of others that take what is meant for other nodes: {}", now.detours().isEmpty()
+    private void reconcileKernel() throws IOException, InterruptedException {
+        readiness.requireLock();
+        NetworkTable desired = table.orElseThrow();
+        boolean fullReconcile = needsFullReconcile.getAndSet(false);
+        Optional<KernelConfigurator.Applied> fastResult = fullReconcile ? Optional.empty() : kernel.updateVirtualIps(desired);
+        List<HostNetworkState.HostRoute> previous = applied.map(KernelConfigurator.Applied::conflictingRoutes).orElse(List.of());
+        KernelConfigurator.Applied result = fastResult.isPresent() ? fastResult.get() : kernel.reconcile(desired);
+        applied = Optional.of(result);
+        if (!result.conflictingRoutes().equals(previous)) {
+            log.warn("Routes of others that take what is meant for other nodes: {}", result.conflictingRoutes().isEmpty()
                     ? "none any more"
-                    : now.detours().stream().map(way -> way.to() + " (" + way.device() + ")")
+                    : result.conflictingRoutes().stream().map(route -> route.destination() + " (" + route.device() + ")")
                             .collect(Collectors.joining(", ")));
-            news.release();
+            changeSignal.release();
         }
     }
 
-    private void makeEngine() throws IOException, InterruptedException {
-        if (made.isPresent() && bridges.isPresent()) {
-            List<String> before = bridges.get().outdated();
-            if (bridges.get().make(made.get().path(), made.get().mtu())) {
-                changed();
+    private void reconcileEngine() throws IOException, InterruptedException {
+        if (applied.isPresent() && bridges.isPresent()) {
+            List<String> previous = bridges.get().outdated();
+            if (bridges.get().reconcile(applied.get().path(), applied.get().mtu())) {
+                onContainersChanged();
             }
-            if (!bridges.get().outdated().equals(before)) {
-                news.release();
+            if (!bridges.get().outdated().equals(previous)) {
+                changeSignal.release();
             }
         }
     }
 
     /** Schedules a full reconciliation of the kernel, because containers were added or removed. */
-    public void changed() {
-        changed.set(true);
-        work.ifPresent(running -> running.kernel.soon());
+    public void onContainersChanged() {
+        needsFullReconcile.set(true);
+        loops.ifPresent(running -> running.kernel.trigger());
     }
 
     /** Schedules a reconciliation of the engine's bridges, because one was removed externally. */
-    public void lookAtEngine() {
-        work.ifPresent(running -> running.engine.soon());
+    public void resyncEngine() {
+        loops.ifPresent(running -> running.engine.trigger());
     }
 
     /**
@@ -178,48 +178,48 @@ public final class NodeNetworks implements AutoCloseable {
      * @throws ContainerRuntimeException with a one-line reason
      */
     public String join(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
-        EngineBridges own = bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
-        Deadline end = Deadline.in(timeout);
+        EngineBridges engineBridges = bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
+        Deadline deadline = Deadline.after(timeout);
         while (true) {
-            CompletableFuture<Void> news = followed;
-            if (table.stream().flatMap(known -> known.mesh().getNetworksList().stream())
+            CompletableFuture<Void> changeSignal = tableUpdated;
+            if (table.stream().flatMap(current -> current.mesh().getNetworksList().stream())
                     .noneMatch(network -> network.getId().equals(networkId))) {
-                await(news, end, networkId, () -> "the managers have not told this node of it");
+                await(changeSignal, deadline, networkId, () -> "the managers have not told this node of it");
                 continue;
             }
-            Work running = work.orElseThrow(() -> failure(networkId, "the agent ends"));
+            Loops running = loops.orElseThrow(() -> failure(networkId, "the agent ends"));
             // The bridge may have been removed since the last reconciliation, or may be waiting to be recreated once it
             // is empty.
-            own.ask(networkId);
-            await(running.engine.next(), end, networkId, running.engine::trouble);
-            Optional<String> trouble =
-                    made.flatMap(ready -> Optional.ofNullable(ready.path().refused().get(networkId)))
-                            .or(() -> own.trouble(networkId));
-            if (trouble.isPresent()) {
-                throw failure(networkId, trouble.get());
+            engineBridges.request(networkId);
+            await(running.engine.nextPass(), deadline, networkId, running.engine::lastError);
+            Optional<String> error =
+                    applied.flatMap(state -> Optional.ofNullable(state.path().rejected().get(networkId)))
+                            .or(() -> engineBridges.error(networkId));
+            if (error.isPresent()) {
+                throw failure(networkId, error.get());
             }
-            Optional<String> name = own.present(networkId).filter(network -> isReady(networkId, network))
-                    .map(EngineBridges.Present::name);
+            Optional<String> name = engineBridges.find(networkId).filter(network -> isReady(networkId, network))
+                    .map(EngineBridges.ExistingBridge::name);
             if (name.isPresent()) {
                 return name.get();
             }
-            changed.set(true);
-            await(running.kernel.next(), end, networkId, running.kernel::trouble);
+            needsFullReconcile.set(true);
+            await(running.kernel.nextPass(), deadline, networkId, running.kernel::lastError);
         }
     }
 
     /** True if the kernel has been configured for the network's bridge since the bridge was created. */
-    private boolean isReady(String networkId, EngineBridges.Present network) {
-        return made.filter(known -> known.bridges().contains(DataPath.device(networkId))
-                && known.begun() - network.since() >= 0).isPresent();
+    private boolean isReady(String networkId, EngineBridges.ExistingBridge network) {
+        return applied.filter(current -> current.bridges().contains(DataPath.device(networkId))
+                && current.startedNanos() - network.createdNanos() >= 0).isPresent();
     }
 
-    private static void await(CompletableFuture<Void> step, Deadline end, String networkId, Supplier<String> trouble)
+    private static void await(CompletableFuture<Void> future, Deadline deadline, String networkId, Supplier<String> error)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            step.get(end.left().toNanos(), TimeUnit.NANOSECONDS);
+            future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw failure(networkId, trouble.get().isEmpty() ? "it takes too long" : trouble.get());
+            throw failure(networkId, error.get().isEmpty() ? "it takes too long" : error.get());
         } catch (ExecutionException e) {
             throw new IllegalStateException(e);
         }
@@ -232,12 +232,12 @@ public final class NodeNetworks implements AutoCloseable {
 
     /** True if this node is connected to the mesh, even if an earlier agent created the interface. */
     public boolean isInMesh() throws IOException, InterruptedException {
-        return made.isPresent() || (table.isPresent() && kernel.hasMesh());
+        return applied.isPresent() || (table.isPresent() && kernel.hasMesh());
     }
 
     /** Returns this node's mesh address; empty until the interface exists. */
     public Optional<String> meshAddress() {
-        return made.map(ready -> ready.path().address());
+        return applied.map(state -> state.path().address());
     }
 
     /**
@@ -245,7 +245,7 @@ public final class NodeNetworks implements AutoCloseable {
      * this agent is down. Empty until the mesh exists.
      */
     public List<String> nameServers() {
-        return made.map(ready -> List.of(ready.path().address(), ready.path().second())).orElse(List.of());
+        return applied.map(state -> List.of(state.path().address(), state.path().fallbackDnsAddress())).orElse(List.of());
     }
 
     /**
@@ -254,14 +254,14 @@ public final class NodeNetworks implements AutoCloseable {
     public void leave() throws InterruptedException {
         stop();
         try {
-            if (admission.trouble().isPresent()) {
+            if (readiness.findProblem().isPresent()) {
                 return;
             }
             kernel.clear();
             Files.deleteIfExists(settings.keyFile());
-            admission.remove();
+            readiness.removeLock();
             if (bridges.isPresent()) {
-                bridges.get().clear();
+                bridges.get().removeAll();
             }
         } catch (IOException e) {
             log.warn("Something of the cluster's networks is left on this machine: {}", e.getMessage());
@@ -270,13 +270,13 @@ public final class NodeNetworks implements AutoCloseable {
     }
 
     private synchronized void stop() {
-        ended = true;
-        work.ifPresent(running -> {
+        stopped = true;
+        loops.ifPresent(running -> {
             running.engine.close();
             running.kernel.close();
         });
-        work = Optional.empty();
-        made = Optional.empty();
+        loops = Optional.empty();
+        applied = Optional.empty();
         table = Optional.empty();
     }
 
@@ -285,8 +285,8 @@ public final class NodeNetworks implements AutoCloseable {
     public void close() {
         stop();
         engine.ifPresent(DockerNetworks::close);
-        try (admission) {
-            kernel.leaveNamesToOthers();
+        try (readiness) {
+            kernel.failOverDns();
         } catch (IOException e) {
             log.debug("Not all is closed", e);
         } catch (InterruptedException e) {

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * @param networks all networks of the cluster
  * @param bridges the networks in which this node has a range
  */
-record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String second, List<String> others,
-        List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtual) {
+record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String fallbackDnsAddress, List<String> peerAddresses,
+        List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtualIps) {
 
     static final String TABLE = "mure";
 
@@ -33,7 +33,7 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
      * While this node's agent is down, redirects to other nodes the queries of containers that are not configured with
      * Mure's name servers.
      */
-    static final String AWAY = """
+    static final String DNS_FAILOVER_RULES = """
             flush chain ip mure own_names
             add rule ip mure own_names goto names
             """;
@@ -96,12 +96,12 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
         SubnetLayout network = new SubnetLayout(new AddressRange(0x0A400000, 18));
         Bridge bridge = new Bridge("example", "example", "mure-example", network, 1, true, true, OptionalInt.empty());
         VirtualIps services = new VirtualIps(Map.of(network.virtualIps().address(1),
-                List.of(network.ofNode(1).address(2), network.ofNode(2).address(2))));
+                List.of(network.nodeSubnet(1).address(2), network.nodeSubnet(2).address(2))));
         return new OverlayFirewall(NodeNetworks.MESH_INTERFACE, mesh, mesh.address(1), mesh.address(9),
                 List.of(mesh.address(2), mesh.address(3)), List.of(network), List.of(bridge), services);
     }
 
-    String text() {
+    String render() {
         return """
                 define mesh_device = "%s"
                 define mesh_range = %s
@@ -113,34 +113,34 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
                 delete table ip mure
                 table ip mure {
                 %s%s%s}
-                """.formatted(meshDevice, mesh, address, second, MarkRule.MARK, HairpinLink.DEVICE, sets(), services(),
+                """.formatted(meshDevice, mesh, address, fallbackDnsAddress, MarkRule.MARK, HairpinLink.DEVICE, sets(), serviceChains(),
                 RULES);
     }
 
     private String sets() {
-        Stream<String> ways = Stream.concat(Stream.of(quoted(meshDevice) + " . " + mesh),
+        Stream<String> allowedSources = Stream.concat(Stream.of(quoted(meshDevice) + " . " + mesh),
                 Stream.concat(networks.stream().map(network -> quoted(meshDevice) + " . " + network.range()),
-                        bridges.stream().map(bridge -> quoted(bridge.device()) + " . " + bridge.own())));
+                        bridges.stream().map(bridge -> quoted(bridge.device()) + " . " + bridge.nodeRange())));
         return set("nets", "ipv4_addr", true, networks.stream().map(network -> network.range().toString()))
                 + set("virtual", "ipv4_addr", true, networks.stream().map(network -> network.virtualIps().toString()))
                 + set("internal", "ipv4_addr", true, ranges(Bridge::internal, Bridge::range))
-                + set("attached", "ipv4_addr", true, ranges(Bridge::attachable, Bridge::given))
+                + set("attached", "ipv4_addr", true, ranges(Bridge::attachable, Bridge::dynamicRange))
                 + set("gateways", "ipv4_addr", false, bridges.stream().filter(Bridge::attachable).map(Bridge::gateway))
                 + set("same", "ipv4_addr . ipv4_addr", true,
                         networks.stream().map(network -> network.range() + " . " + network.range()))
-                + set("from", "ifname . ipv4_addr", true, ways)
-                + set("self", "ipv4_addr . ipv4_addr", false, own().map(task -> task + " . " + task));
+                + set("from", "ifname . ipv4_addr", true, allowedSources)
+                + set("self", "ipv4_addr . ipv4_addr", false, localTargets().map(task -> task + " . " + task));
     }
 
-    private Stream<String> ranges(Function<Bridge, Boolean> which, Function<Bridge, AddressRange> range) {
-        return bridges.stream().filter(which::apply).map(bridge -> range.apply(bridge).toString());
+    private Stream<String> ranges(Function<Bridge, Boolean> filter, Function<Bridge, AddressRange> range) {
+        return bridges.stream().filter(filter::apply).map(bridge -> range.apply(bridge).toString());
     }
 
     /** Returns the tasks on this node, which a virtual IP can route back to themselves. */
-    private Stream<String> own() {
-        return virtual.targets().stream()
+    private Stream<String> localTargets() {
+        return virtualIps.targets().stream()
                 .filter(task -> AddressRange.parse(task)
-                        .filter(one -> bridges.stream().anyMatch(bridge -> bridge.own().contains(one)))
+                        .filter(taskAddress -> bridges.stream().anyMatch(bridge -> bridge.nodeRange().contains(taskAddress)))
                         .isPresent())
                 .sorted();
     }
@@ -150,31 +150,31 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
                 + elements(elements.toList()) + " }\n";
     }
 
-    private static String elements(List<String> all) {
-        return all.isEmpty() ? "" : " elements = { " + String.join(", ", all) + " };";
+    private static String elements(List<String> values) {
+        return values.isEmpty() ? "" : " elements = { " + String.join(", ", values) + " };";
     }
 
     /** Renders one chain per virtual IP, which balances over its tasks round-robin. */
-    private String services() {
+    private String serviceChains() {
         List<String> chains = new ArrayList<>();
-        List<String> places = new ArrayList<>();
-        for (Map.Entry<String, List<String>> service : virtual.byAddress().entrySet()) {
+        List<String> verdicts = new ArrayList<>();
+        for (Map.Entry<String, List<String>> service : virtualIps.byAddress().entrySet()) {
             String chain = "to_" + service.getKey().replace('.', '_');
             chains.add(" chain " + chain + " { "
-                    + (service.getValue().isEmpty() ? "drop" : "dnat to " + turns(service.getValue()))
+                    + (service.getValue().isEmpty() ? "drop" : "dnat to " + roundRobin(service.getValue()))
                     + "; }\n");
-            places.add(service.getKey() + " : goto " + chain);
+            verdicts.add(service.getKey() + " : goto " + chain);
         }
-        chains.add(" chain names { dnat to " + turns(others.isEmpty() ? List.of(address) : others) + "; }\n");
-        return String.join("", chains) + " map services { type ipv4_addr : verdict;" + elements(places) + " }\n";
+        chains.add(" chain names { dnat to " + roundRobin(peerAddresses.isEmpty() ? List.of(address) : peerAddresses) + "; }\n");
+        return String.join("", chains) + " map services { type ipv4_addr : verdict;" + elements(verdicts) + " }\n";
     }
 
     /** Returns an expression that selects the addresses round-robin. */
-    static String turns(List<String> all) {
-        return all.size() == 1
-                ? all.getFirst()
-                : "numgen inc mod " + all.size() + " map { " + IntStream.range(0, all.size())
-                        .mapToObj(i -> i + " : " + all.get(i))
+    static String roundRobin(List<String> values) {
+        return values.size() == 1
+                ? values.getFirst()
+                : "numgen inc mod " + values.size() + " map { " + IntStream.range(0, values.size())
+                        .mapToObj(i -> i + " : " + values.get(i))
                         .collect(Collectors.joining(", ")) + " }";
     }
 

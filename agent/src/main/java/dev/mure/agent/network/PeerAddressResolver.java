@@ -14,16 +14,16 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class PeerAddressResolver {
 
-    private static final Duration AGE = Duration.ofSeconds(30);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
 
-    private record Found(Optional<NodeAddress> address, long since) {}
+    private record CacheEntry(Optional<NodeAddress> address, long refreshedNanos) {}
 
-    private final Map<String, Found> names = new ConcurrentHashMap<>();
+    private final Map<String, CacheEntry> cache = new ConcurrentHashMap<>();
 
     /** Returns the endpoint with an IP address as its host; empty if the name has not been resolved yet. */
-    Optional<NodeAddress> of(String place) {
-        Optional<NodeAddress> parsed = NodeAddress.parse(place);
-        return parsed.filter(address -> isLiteral(address.host())).or(() -> parsed.flatMap(this::known));
+    Optional<NodeAddress> resolve(String endpoint) {
+        Optional<NodeAddress> parsed = NodeAddress.parse(endpoint);
+        return parsed.filter(address -> isLiteral(address.host())).or(() -> parsed.flatMap(this::cachedAddress));
     }
 
     private static boolean isLiteral(String host) {
@@ -34,21 +34,21 @@ final class PeerAddressResolver {
         }
     }
 
-    private Optional<NodeAddress> known(NodeAddress named) {
+    private Optional<NodeAddress> cachedAddress(NodeAddress peer) {
         long now = System.nanoTime();
-        Found found = names.getOrDefault(named.host(), new Found(Optional.empty(), now - AGE.toNanos()));
-        if (now - found.since >= AGE.toNanos()) {
-            names.put(named.host(), new Found(found.address, now));
-            Thread.ofVirtual().name("look-up-" + named.host()).start(() -> lookUp(named));
+        CacheEntry entry = cache.getOrDefault(peer.host(), new CacheEntry(Optional.empty(), now - REFRESH_INTERVAL.toNanos()));
+        if (now - entry.refreshedNanos >= REFRESH_INTERVAL.toNanos()) {
+            cache.put(peer.host(), new CacheEntry(entry.address, now));
+            Thread.ofVirtual().name("look-up-" + peer.host()).start(() -> lookUp(peer));
         }
-        return found.address.map(address -> new NodeAddress(address.host(), named.port()));
+        return entry.address.map(address -> new NodeAddress(address.host(), peer.port()));
     }
 
-    private void lookUp(NodeAddress named) {
+    private void lookUp(NodeAddress peer) {
         try {
-            InetSocketAddress first = named.lookUp().getFirst();
-            names.put(named.host(),
-                    new Found(Optional.of(new NodeAddress(first.getAddress().getHostAddress(), named.port())),
+            InetSocketAddress first = peer.resolve().getFirst();
+            cache.put(peer.host(),
+                    new CacheEntry(Optional.of(new NodeAddress(first.getAddress().getHostAddress(), peer.port())),
                             System.nanoTime()));
         } catch (UnknownHostException e) {
             return; // Keep the cached address.

@@ -27,29 +27,29 @@ import java.util.stream.Stream;
  * @param forwards the DNAT targets of those ports that have any
  * @param returnPath true if replies to client addresses that the agent used as its source are routed back to the agent
  */
-record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> ways, boolean answers) {
+record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward> forwards, boolean returnPath) {
 
     static final String TABLE = "mure_ports";
 
     /** Packets with this mark are delivered locally, regardless of their destination address. */
-    static final String OWN_MARK = "0x4000000";
+    static final String LOCAL_MARK = "0x4000000";
 
     /**
      * Marks packets that arrive a second time, to be forwarded to a task and masqueraded. Their connections carry the
      * mark too, because other software may use the same packet mark.
      */
-    private static final String MARK = "0x8000000";
-    private static final String ALL_BUT_MARK = "0xf7ffffff";
+    private static final String HAIRPIN_MARK = "0x8000000";
+    private static final String CLEAR_HAIRPIN_MASK = "0xf7ffffff";
 
-    private static final Duration HOLD = Duration.ofSeconds(60);
+    private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(60);
 
     /** The port on which agents serve DNS. */
-    private static final int NAMES = 53;
+    private static final int DNS_PORT = 53;
 
-    private static final String LISTENED = "socket transparent 0 accept";
+    private static final String ACCEPT_IF_LISTENING = "socket transparent 0 accept";
 
     /** Deletes the tables, whether or not they exist. */
-    static final String NO_TABLES = """
+    static final String DELETE_TABLES = """
             table inet %1$s
             delete table inet %1$s
             table ip %1$s
@@ -57,9 +57,9 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
             """.formatted(TABLE);
 
     /** Makes the kernel forward new connections even though a process is listening. */
-    static final String PAST_LISTENERS = "flush chain inet " + TABLE + " listened\n";
+    static final String BYPASS_LISTENERS = "flush chain inet " + TABLE + " listened\n";
     /** Reverts {@link #BYPASS_LISTENERS}. */
-    static final String BEHIND_LISTENERS = "add rule inet " + TABLE + " listened " + LISTENED + "\n";
+    static final String RESTORE_LISTENERS = "add rule inet " + TABLE + " listened " + ACCEPT_IF_LISTENING + "\n";
 
     /**
      * The static chains, which take effect when no socket listens on a port. {@code arrived} runs after the host's own
@@ -89,23 +89,23 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
               ct mark & %1$s == %1$s meta mark set meta mark | %2$s; }
              chain source { type nat hook postrouting priority 90;
               ct mark & %1$s == %1$s meta mark & %1$s == %1$s masquerade; }
-            """.formatted(MARK, MarkRule.MARK, LISTENED, HairpinLink.DEVICE, ALL_BUT_MARK);
+            """.formatted(HAIRPIN_MARK, MarkRule.MARK, ACCEPT_IF_LISTENING, HairpinLink.DEVICE, CLEAR_HAIRPIN_MASK);
 
     /** A separate table, because the {@code inet} family does not support {@code dup}. */
-    private static final String SECOND = """
+    private static final String HAIRPIN_TABLE = """
             table ip %1$s {
              chain second { type filter hook input priority 301;
               meta mark & %2$s == %2$s %3$s drop; }
             }
-            """.formatted(TABLE, MARK, HairpinLink.SEND);
+            """.formatted(TABLE, HAIRPIN_MARK, HairpinLink.DUP_STATEMENT);
 
     /** Only a socket that is bound to a foreign address is transparent. */
-    private static final String ANSWERS = """
+    private static final String RETURN_PATH_CHAIN = """
              chain answers { type filter hook prerouting priority mangle;
               meta l4proto tcp socket transparent 1 meta mark set meta mark | %s; }
-            """.formatted(OWN_MARK);
+            """.formatted(LOCAL_MARK);
 
-    private static final String PORT = "inet_proto . inet_service";
+    private static final String PORT_TYPE = "inet_proto . inet_service";
 
     static final PortFirewall NONE = new PortFirewall(new TreeMap<>(), new TreeMap<>(), false);
 
@@ -120,10 +120,10 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
         }
 
         private String chain() {
-            return "to_" + name() + "_" + number;
+            return "to_" + protocolName() + "_" + number;
         }
 
-        private String name() {
+        private String protocolName() {
             return protocol == Protocol.UDP ? "udp" : "tcp";
         }
 
@@ -135,7 +135,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
         /** Returns the port in nftables syntax. */
         @Override
         public String toString() {
-            return name() + " . " + number;
+            return protocolName() + " . " + number;
         }
     }
 
@@ -145,7 +145,7 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
      * @param addresses the addresses of tasks, or of nodes that forward the published port to their tasks
      * @param preservesClientAddress true if tasks see the client's address
      */
-    record Way(List<String> addresses, int port, boolean callersSeen) {}
+    record Forward(List<String> addresses, int port, boolean preservesClientAddress) {}
 
     /**
      * Derives the rules from the routes.
@@ -153,27 +153,27 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
      * @param mesh true if this node reaches the other nodes through the mesh
      * @param returnPath true if this host can route replies back to the agent
      */
-    static PortFirewall of(RouteTable routes, String nodeId, boolean mesh, boolean answers, PortLocator places)
+    static PortFirewall of(RouteTable routes, String nodeId, boolean mesh, boolean returnPath, PortLocator locator)
             throws InterruptedException {
         SortedMap<Port, List<String>> open = new TreeMap<>();
-        SortedMap<Port, Way> ways = new TreeMap<>();
-        boolean callersSeen = false;
+        SortedMap<Port, Forward> forwards = new TreeMap<>();
+        boolean preservesClientAddress = false;
         for (Route route : routes.services().values()) {
             for (IngressPort port : route.getPortsList()) {
-                boolean everywhere = port.getOnlyAt().isEmpty() && port.getPublishedPort() != NAMES;
-                List<String> addresses = everywhere ? List.of() : addresses(places.ownAddresses(port.getOnlyAt()));
-                if (everywhere || !addresses.isEmpty()) {
+                boolean allAddresses = port.getOnlyAt().isEmpty() && port.getPublishedPort() != DNS_PORT;
+                List<String> addresses = allAddresses ? List.of() : addresses(locator.hostAddresses(port.getOnlyAt()));
+                if (allAddresses || !addresses.isEmpty()) {
                     open.put(Port.of(port), addresses);
-                    way(routes, route, port, nodeId, mesh && everywhere, places)
-                            .ifPresent(way -> ways.put(Port.of(port), way));
+                    findForward(routes, route, port, nodeId, mesh && allAddresses, locator)
+                            .ifPresent(forward -> forwards.put(Port.of(port), forward));
                 }
-                callersSeen |= isCallerSeen(port);
+                preservesClientAddress |= keepsClientAddress(port);
             }
         }
-        return new PortFirewall(open, ways, answers && callersSeen);
+        return new PortFirewall(open, forwards, returnPath && preservesClientAddress);
     }
 
-    private static boolean isCallerSeen(IngressPort port) {
+    private static boolean keepsClientAddress(IngressPort port) {
         return port.getClientAddressKept() && port.getProtocol() != Protocol.UDP;
     }
 
@@ -181,41 +181,41 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
      * Falls back to the tasks on nodes whose agents are down, as when all agents restart concurrently, because their
      * kernels still forward.
      */
-    private static Optional<Way> way(RouteTable routes, Route route, IngressPort port, String nodeId, boolean mesh,
-            PortLocator places) throws InterruptedException {
-        Optional<Way> way = way(routes, route.getTargetsList(), port, nodeId, mesh, places);
-        return way.isPresent() ? way : way(routes, route.getAwayList(), port, nodeId, mesh, places);
+    private static Optional<Forward> findForward(RouteTable routes, Route route, IngressPort port, String nodeId, boolean mesh,
+            PortLocator locator) throws InterruptedException {
+        Optional<Forward> forward = findForward(routes, route.getTargetsList(), port, nodeId, mesh, locator);
+        return forward.isPresent() ? forward : findForward(routes, route.getAwayList(), port, nodeId, mesh, locator);
     }
 
     /**
      * Prefers this node's tasks, which do not change while its agent is down. Otherwise targets other nodes rather than
      * their tasks, because each node has the current list of its serving tasks.
      */
-    private static Optional<Way> way(RouteTable routes, List<RouteTarget> tasks, IngressPort port, String nodeId,
-            boolean mesh, PortLocator places) throws InterruptedException {
-        List<InetAddress> own = new ArrayList<>();
+    private static Optional<Forward> findForward(RouteTable routes, List<RouteTarget> tasks, IngressPort port, String nodeId,
+            boolean mesh, PortLocator locator) throws InterruptedException {
+        List<InetAddress> localAddresses = new ArrayList<>();
         for (RouteTarget task : tasks) {
             if (task.getNodeId().equals(nodeId)) {
-                places.of(task.getTaskId(), port).map(InetSocketAddress::getAddress).ifPresent(own::add);
+                locator.taskAddress(task.getTaskId(), port).map(InetSocketAddress::getAddress).ifPresent(localAddresses::add);
             }
         }
         // Packets to a loopback address cannot be forwarded.
-        own.removeIf(InetAddress::isLoopbackAddress);
-        if (!addresses(own).isEmpty()) {
-            return Optional.of(new Way(addresses(own), port.getTargetPort(), isCallerSeen(port)));
+        localAddresses.removeIf(InetAddress::isLoopbackAddress);
+        if (!addresses(localAddresses).isEmpty()) {
+            return Optional.of(new Forward(addresses(localAddresses), port.getTargetPort(), keepsClientAddress(port)));
         }
-        List<String> others = mesh && !port.getClientAddressKept() ? nodes(routes, tasks, nodeId) : List.of();
-        return others.isEmpty()
+        List<String> nodeAddresses = mesh && !port.getClientAddressKept() ? meshAddressesOf(routes, tasks, nodeId) : List.of();
+        return nodeAddresses.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Way(others, port.getPublishedPort(), false));
+                : Optional.of(new Forward(nodeAddresses, port.getPublishedPort(), false));
     }
 
-    private static List<String> addresses(List<InetAddress> all) {
-        return all.stream().filter(Inet4Address.class::isInstance).map(InetAddress::getHostAddress).toList();
+    private static List<String> addresses(List<InetAddress> values) {
+        return values.stream().filter(Inet4Address.class::isInstance).map(InetAddress::getHostAddress).toList();
     }
 
     /** Returns the mesh addresses of the other nodes that run one of the tasks. */
-    private static List<String> nodes(RouteTable routes, List<RouteTarget> tasks, String nodeId) {
+    private static List<String> meshAddressesOf(RouteTable routes, List<RouteTarget> tasks, String nodeId) {
         Optional<AddressRange> mesh = AddressRange.parse(routes.mesh().getSubnet());
         return mesh.isEmpty()
                 ? List.of()
@@ -227,45 +227,45 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Way> way
                         .toList();
     }
 
-    boolean isNothing() {
+    boolean isEmpty() {
         return equals(NONE);
     }
 
     /** Returns the rules for a host that cannot forward to tasks, where clients are held instead. */
-    PortFirewall withoutWays() {
-        return new PortFirewall(open, new TreeMap<>(), answers);
+    PortFirewall withoutForwards() {
+        return new PortFirewall(open, new TreeMap<>(), returnPath);
     }
 
-    String text() {
-        return NO_TABLES + "table inet " + TABLE + " {\n"
-                + ways.entrySet().stream().map(way -> chain(way.getKey(), way.getValue())).collect(Collectors.joining())
-                + set("open", PORT, open.entrySet().stream()
+    String render() {
+        return DELETE_TABLES + "table inet " + TABLE + " {\n"
+                + forwards.entrySet().stream().map(forward -> chain(forward.getKey(), forward.getValue())).collect(Collectors.joining())
+                + set("open", PORT_TYPE, open.entrySet().stream()
                         .filter(port -> port.getValue().isEmpty())
                         .map(port -> port.getKey().toString()))
-                + set("open_at", "ipv4_addr . " + PORT, open.entrySet().stream()
+                + set("open_at", "ipv4_addr . " + PORT_TYPE, open.entrySet().stream()
                         .flatMap(port -> port.getValue().stream().map(address -> address + " . " + port.getKey())))
-                + set("led", PORT, ways.keySet().stream().map(Port::toString))
+                + set("led", PORT_TYPE, forwards.keySet().stream().map(Port::toString))
                 + set("held", "inet_service; flags timeout", open.keySet().stream()
                         .filter(port -> port.protocol != Protocol.UDP)
-                        .map(port -> port.number + " timeout " + HOLD.toSeconds() + "s"))
-                + " map ways { type " + PORT + " : verdict;"
-                + elements(ways.keySet().stream().map(port -> port + " : goto " + port.chain()))
-                + RULES + (answers ? ANSWERS : "") + "}\n" + (ways.isEmpty() ? "" : SECOND);
+                        .map(port -> port.number + " timeout " + HOLD_TIMEOUT.toSeconds() + "s"))
+                + " map ways { type " + PORT_TYPE + " : verdict;"
+                + elements(forwards.keySet().stream().map(port -> port + " : goto " + port.chain()))
+                + RULES + (returnPath ? RETURN_PATH_CHAIN : "") + "}\n" + (forwards.isEmpty() ? "" : HAIRPIN_TABLE);
     }
 
-    private static String chain(Port port, Way way) {
-        return " chain " + port.chain() + " { ct mark set ct mark | " + MARK
-                + (way.callersSeen ? " meta mark set meta mark & " + ALL_BUT_MARK : "")
-                + " meta l4proto " + port.name() + " dnat ip to " + OverlayFirewall.turns(way.addresses) + " : " + way.port
+    private static String chain(Port port, Forward forward) {
+        return " chain " + port.chain() + " { ct mark set ct mark | " + HAIRPIN_MARK
+                + (forward.preservesClientAddress ? " meta mark set meta mark & " + CLEAR_HAIRPIN_MASK : "")
+                + " meta l4proto " + port.protocolName() + " dnat ip to " + OverlayFirewall.roundRobin(forward.addresses) + " : " + forward.port
                 + "; }\n";
     }
 
-    private static String set(String name, String type, Stream<String> elements) {
-        return " set " + name + " { type " + type + ";" + elements(elements);
+    private static String set(String protocolName, String type, Stream<String> elements) {
+        return " set " + protocolName + " { type " + type + ";" + elements(elements);
     }
 
-    private static String elements(Stream<String> all) {
-        String joined = all.collect(Collectors.joining(", "));
+    private static String elements(Stream<String> values) {
+        String joined = values.collect(Collectors.joining(", "));
         return (joined.isEmpty() ? "" : " elements = { " + joined + " };") + " }\n";
     }
 }

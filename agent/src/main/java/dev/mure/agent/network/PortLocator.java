@@ -13,8 +13,8 @@ public interface PortLocator {
      * Returns the address at which this host reaches a task for a published port; empty if the task is not on this
      * node. May block.
      */
-    Optional<InetSocketAddress> of(String taskId, IngressPort port) throws InterruptedException;
+    Optional<InetSocketAddress> taskAddress(String taskId, IngressPort port) throws InterruptedException;
 
     /** Returns the host's addresses that match an IP address or an interface name; an empty string matches all. */
-    List<InetAddress> ownAddresses(String text);
+    List<InetAddress> hostAddresses(String addressOrInterface);
 }

@@ -22,46 +22,46 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(PortRules.class);
 
-    private static final Duration PERIOD = Duration.ofSeconds(20);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(20);
     /** Short, because systemd-networkd removes foreign routes and rules when it starts. */
-    private static final Duration ANSWERS_PERIOD = Duration.ofSeconds(5);
+    private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
     /** Longer than clients need to complete a TCP handshake. */
-    private static final Duration HANDSHAKE = Duration.ofMillis(300);
+    private static final Duration HANDSHAKE_DELAY = Duration.ofMillis(300);
 
     /** The hairpin interface, on which the agent must not listen. */
-    public static final String LOOP_INTERFACE = HairpinLink.DEVICE;
+    public static final String HAIRPIN_INTERFACE = HairpinLink.DEVICE;
 
     /**
      * Number of the routing table that delivers marked packets locally, and priority of the rule that selects the
      * table.
      */
-    private static final String LOCAL_ROUTES = "7373";
+    private static final String LOCAL_ROUTE_TABLE = "7373";
 
-    private static final List<String> MARKED = List.of("fwmark", PortFirewall.OWN_MARK + "/" + PortFirewall.OWN_MARK,
-            "lookup", LOCAL_ROUTES);
+    private static final List<String> RULE_ARGUMENTS = List.of("fwmark", PortFirewall.LOCAL_MARK + "/" + PortFirewall.LOCAL_MARK,
+            "lookup", LOCAL_ROUTE_TABLE);
 
     private final CommandRunner commands;
     private final MarkRule dockerRule;
-    private final HairpinLink loop;
+    private final HairpinLink hairpin;
     private final String nodeId;
-    private final Mesh mesh;
-    private final Supplier<PortLocator> places;
-    private final boolean possible;
+    private final MeshStatus mesh;
+    private final Supplier<PortLocator> locator;
+    private final boolean supported;
     private final MeshLock lock = MeshLock.of("mure-ports");
-    private final ReconcileLoop rounds;
+    private final ReconcileLoop reconciler;
     private volatile Optional<RouteTable> routes = Optional.empty();
-    private volatile Optional<PortFirewall> made = Optional.empty();
-    private long madeAt;
-    private final AtomicInteger mended = new AtomicInteger();
+    private volatile Optional<PortFirewall> applied = Optional.empty();
+    private long appliedNanos;
+    private final AtomicInteger repairs = new AtomicInteger();
     /** False if the kernel lacks a feature that forwarding requires. */
-    private boolean canLead = true;
+    private boolean canForward = true;
 
     /** Reports the connectivity of the mesh between nodes. */
     @FunctionalInterface
-    public interface Mesh {
+    public interface MeshStatus {
 
         /** True if this node is connected to the mesh. */
-        boolean isThere() throws IOException, InterruptedException;
+        boolean exists() throws IOException, InterruptedException;
     }
 
     /**
@@ -70,86 +70,86 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      * @param mesh queried only once there are routes
      * @param locator queried only once there are routes
      */
-    public PortRules(CommandRunner commands, String nodeId, Mesh mesh, Supplier<PortLocator> places) {
+    public PortRules(CommandRunner commands, String nodeId, MeshStatus mesh, Supplier<PortLocator> locator) {
         this.commands = commands;
-        this.dockerRule = new MarkRule(commands, MarkRule.DOCKER);
-        this.loop = new HairpinLink(commands);
+        this.dockerRule = new MarkRule(commands, MarkRule.DOCKER_USER);
+        this.hairpin = new HairpinLink(commands);
         this.nodeId = nodeId;
         this.mesh = mesh;
-        this.places = places;
-        this.possible = new NetworkCapabilityProbe(Path.of("/"), commands).canFilter();
-        this.rounds = ReconcileLoop.start("port-rules", ANSWERS_PERIOD, this::make);
+        this.locator = locator;
+        this.supported = new NetworkCapabilityProbe(Path.of("/"), commands).canFilter();
+        this.reconciler = ReconcileLoop.start("port-rules", RESYNC_INTERVAL, this::reconcile);
     }
 
     /** Sets the routes from which the rules are derived. Does not block. */
-    public void follow(RouteTable now) {
-        routes = Optional.of(now);
-        rounds.soon();
+    public void applyRoutes(RouteTable desired) {
+        routes = Optional.of(desired);
+        reconciler.trigger();
     }
 
     /** Schedules a reconciliation, because other nodes may have become reachable. */
-    public void lookAgain() {
-        rounds.soon();
+    public void resync() {
+        reconciler.trigger();
     }
 
     @Override
-    public boolean comeBack() {
-        return made.filter(PortFirewall::answers).isPresent();
+    public boolean isActive() {
+        return applied.filter(PortFirewall::returnPath).isPresent();
     }
 
     /** True if this host can route replies back to the agent. */
-    public boolean canBringAnswers() {
-        return possible && commands.has("ip");
+    public boolean supportsReturnPath() {
+        return supported && commands.isInstalled("ip");
     }
 
     @Override
-    public int mended() {
-        return mended.get();
+    public int repairCount() {
+        return repairs.get();
     }
 
     @Override
-    public CompletableFuture<Void> look() {
-        return rounds.next();
+    public CompletableFuture<Void> repair() {
+        return reconciler.nextPass();
     }
 
-    private void make() throws IOException, InterruptedException {
-        if (!possible || routes.isEmpty()) {
+    private void reconcile() throws IOException, InterruptedException {
+        if (!supported || routes.isEmpty()) {
             return;
         }
-        PortFirewall now = PortFirewall.of(routes.get(), nodeId, mesh.isThere(), commands.has("ip"),
-                places.get());
-        boolean changed = !made.equals(Optional.of(now));
-        if (!changed && now.answers() && lock.take()) {
-            routeAnswers();
+        PortFirewall desired = PortFirewall.of(routes.get(), nodeId, mesh.exists(), commands.isInstalled("ip"),
+                locator.get());
+        boolean changed = !applied.equals(Optional.of(desired));
+        if (!changed && desired.returnPath() && lock.tryAcquire()) {
+            ensureReturnPath();
         }
-        if (changed && now.isNothing()) {
-            if (isThere() && lock.take()) {
-                delete();
+        if (changed && desired.isEmpty()) {
+            if (exists() && lock.tryAcquire()) {
+                deleteTables();
                 lock.close();
             }
-            made = Optional.of(now);
-        } else if (!now.isNothing() && (changed || isOld()) && lock.take()) {
-            if (now.answers()) {
-                routeAnswers();
+            applied = Optional.of(desired);
+        } else if (!desired.isEmpty() && (changed || needsRefresh()) && lock.tryAcquire()) {
+            if (desired.returnPath()) {
+                ensureReturnPath();
             }
-            replace(now);
-            made = Optional.of(now);
-            madeAt = System.nanoTime();
+            replace(desired);
+            applied = Optional.of(desired);
+            appliedNanos = System.nanoTime();
         }
     }
 
-    private void replace(PortFirewall now) throws IOException, InterruptedException {
-        if (!canLead || now.ways().isEmpty()) {
-            run(now.withoutWays().text());
+    private void replace(PortFirewall desired) throws IOException, InterruptedException {
+        if (!canForward || desired.forwards().isEmpty()) {
+            run(desired.withoutForwards().render());
             return;
         }
         try {
-            loop.make();
-            dockerRule.have();
-            run(now.text());
+            hairpin.create();
+            dockerRule.ensure();
+            run(desired.render());
         } catch (IOException e) {
-            run(now.withoutWays().text()); // If this fails too, forwarding was not the cause.
-            canLead = false;
+            run(desired.withoutForwards().render()); // If this fails too, forwarding was not the cause.
+            canForward = false;
             log.warn("Clients of published ports will wait while no agent runs here: {}", e.getMessage());
             log.debug("The kernel can't bring them to tasks", e);
         }
@@ -163,38 +163,38 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      * True if the rules are due to be reinstalled: the entries that hold clients expire, and a firewall reload flushes
      * all tables.
      */
-    private boolean isOld() {
-        return System.nanoTime() - madeAt >= PERIOD.toNanos();
+    private boolean needsRefresh() {
+        return System.nanoTime() - appliedNanos >= REFRESH_INTERVAL.toNanos();
     }
 
     /** True if the table exists, even if an earlier agent created it. */
-    private boolean isThere() throws IOException, InterruptedException {
+    private boolean exists() throws IOException, InterruptedException {
         return commands.run("nft", "list", "tables", "inet").lines()
                 .anyMatch(("table inet " + PortFirewall.TABLE)::equals);
     }
 
-    private void delete() throws IOException, InterruptedException {
-        run(PortFirewall.NO_TABLES);
-        if (commands.has("ip")) {
-            loop.remove();
+    private void deleteTables() throws IOException, InterruptedException {
+        run(PortFirewall.DELETE_TABLES);
+        if (commands.isInstalled("ip")) {
+            hairpin.remove();
         }
     }
 
-    private void routeAnswers() throws IOException, InterruptedException {
-        boolean routeMissed = addAnswerRoute();
-        boolean ruleMissed = !isAnswerRuleThere();
-        if (ruleMissed) {
-            String _ = rule("add");
+    private void ensureReturnPath() throws IOException, InterruptedException {
+        boolean routeWasMissing = addReturnRoute();
+        boolean ruleWasMissing = !hasReturnRule();
+        if (ruleWasMissing) {
+            String _ = runIpRule("add");
         }
-        if (routeMissed || ruleMissed) {
-            int _ = mended.incrementAndGet();
+        if (routeWasMissing || ruleWasMissing) {
+            int _ = repairs.incrementAndGet();
         }
     }
 
     /** Adds the local route; returns true if it was missing. */
-    private boolean addAnswerRoute() throws IOException, InterruptedException {
+    private boolean addReturnRoute() throws IOException, InterruptedException {
         try {
-            String _ = commands.run("ip", "route", "add", "local", "default", "dev", "lo", "table", LOCAL_ROUTES);
+            String _ = commands.run("ip", "route", "add", "local", "default", "dev", "lo", "table", LOCAL_ROUTE_TABLE);
             return true;
         } catch (IOException e) {
             if (String.valueOf(e.getMessage()).contains("File exists")) {
@@ -204,19 +204,19 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         }
     }
 
-    private boolean isAnswerRuleThere() throws IOException, InterruptedException {
-        return !commands.run("ip", "rule", "show", "priority", LOCAL_ROUTES).isBlank();
+    private boolean hasReturnRule() throws IOException, InterruptedException {
+        return !commands.run("ip", "rule", "show", "priority", LOCAL_ROUTE_TABLE).isBlank();
     }
 
-    private String rule(String action) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of("ip", "rule", action, "priority", LOCAL_ROUTES));
-        command.addAll(MARKED);
+    private String runIpRule(String action) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("ip", "rule", action, "priority", LOCAL_ROUTE_TABLE));
+        command.addAll(RULE_ARGUMENTS);
         return commands.run("", command);
     }
 
     /** Closes the listeners of published ports. */
     @FunctionalInterface
-    public interface Closing {
+    public interface ListenerCloser {
         void run() throws InterruptedException;
     }
 
@@ -224,28 +224,28 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      * Closes the listeners without losing connections. New connections are first diverted past the agent, because
      * closing a listener resets those that have not been accepted yet.
      */
-    public void closePorts(Closing listeners) throws InterruptedException {
-        rounds.close();
-        boolean past = change(PortFirewall.PAST_LISTENERS);
+    public void closePorts(ListenerCloser closer) throws InterruptedException {
+        reconciler.close();
+        boolean bypassed = tryChange(PortFirewall.BYPASS_LISTENERS);
         try {
-            if (past) {
-                Thread.sleep(HANDSHAKE);
+            if (bypassed) {
+                Thread.sleep(HANDSHAKE_DELAY);
             }
-            listeners.run();
+            closer.run();
         } finally {
             // Other processes may listen on these ports later.
-            if (past) {
-                boolean _ = change(PortFirewall.BEHIND_LISTENERS);
+            if (bypassed) {
+                boolean _ = tryChange(PortFirewall.RESTORE_LISTENERS);
             }
         }
     }
 
-    private boolean change(String text) throws InterruptedException {
-        if (made.filter(rules -> !rules.isNothing()).isEmpty()) {
+    private boolean tryChange(String script) throws InterruptedException {
+        if (applied.filter(rules -> !rules.isEmpty()).isEmpty()) {
             return false;
         }
         try {
-            run(text);
+            run(script);
             return true;
         } catch (IOException e) {
             log.debug("Somebody has removed the rules for published ports", e);
@@ -255,16 +255,16 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
 
     /** Removes all rules from the host, after the node has left the swarm. */
     public void leave() throws InterruptedException {
-        rounds.close();
+        reconciler.close();
         try {
-            if (possible && lock.take()) {
-                if (isThere()) {
-                    delete();
+            if (supported && lock.tryAcquire()) {
+                if (exists()) {
+                    deleteTables();
                 }
                 dockerRule.remove();
-                if (commands.has("ip") && isAnswerRuleThere()) {
-                    String _ = rule("del");
-                    String _ = commands.run("ip", "route", "flush", "table", LOCAL_ROUTES);
+                if (commands.isInstalled("ip") && hasReturnRule()) {
+                    String _ = runIpRule("del");
+                    String _ = commands.run("ip", "route", "flush", "table", LOCAL_ROUTE_TABLE);
                 }
                 lock.remove();
             }
@@ -276,7 +276,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
     /** Leaves the rules in place. */
     @Override
     public void close() {
-        rounds.close();
+        reconciler.close();
         try {
             lock.close();
         } catch (IOException e) {

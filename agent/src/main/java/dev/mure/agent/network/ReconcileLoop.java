@@ -14,89 +14,89 @@ final class ReconcileLoop implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ReconcileLoop.class);
 
-    private static final Duration RETRY = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     /** One reconciliation pass. */
     @FunctionalInterface
-    interface Round {
+    interface Reconciler {
         void run() throws IOException, InterruptedException;
     }
 
-    private final Round round;
-    private final Duration period;
+    private final Reconciler reconciler;
+    private final Duration resyncInterval;
     private final Thread thread;
-    private List<CompletableFuture<Void>> waiting = new ArrayList<>();
-    private boolean asked;
-    private volatile String trouble = "";
+    private List<CompletableFuture<Void>> waiters = new ArrayList<>();
+    private boolean triggered;
+    private volatile String lastError = "";
 
-    private ReconcileLoop(String name, Duration period, Round round) {
-        this.round = round;
-        this.period = period;
+    private ReconcileLoop(String name, Duration resyncInterval, Reconciler reconciler) {
+        this.reconciler = reconciler;
+        this.resyncInterval = resyncInterval;
         this.thread = Thread.ofVirtual().name(name).unstarted(this::run);
     }
 
-    static ReconcileLoop start(String name, Duration period, Round round) {
-        ReconcileLoop rounds = new ReconcileLoop(name, period, round);
-        rounds.thread.start();
-        return rounds;
+    static ReconcileLoop start(String name, Duration resyncInterval, Reconciler reconciler) {
+        ReconcileLoop loop = new ReconcileLoop(name, resyncInterval, reconciler);
+        loop.thread.start();
+        return loop;
     }
 
     /** Triggers a pass. The future completes when a pass that started after this call has succeeded. */
-    synchronized CompletableFuture<Void> next() {
+    synchronized CompletableFuture<Void> nextPass() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        waiting.add(done);
-        soon();
+        waiters.add(done);
+        trigger();
         return done;
     }
 
     /** Triggers a pass without waiting for it. */
-    synchronized void soon() {
-        asked = true;
+    synchronized void trigger() {
+        triggered = true;
         notifyAll();
     }
 
     /** Returns the one-line error of the last pass; empty if that pass succeeded. */
-    String trouble() {
-        return trouble;
+    String lastError() {
+        return lastError;
     }
 
     private void run() {
         try {
-            Duration pause = period;
+            Duration delay = resyncInterval;
             while (true) {
-                List<CompletableFuture<Void>> served = await(pause);
-                String found = attempt();
-                if (found.isEmpty()) {
-                    served.forEach(done -> done.complete(null));
+                List<CompletableFuture<Void>> batch = awaitTrigger(delay);
+                String error = runPass();
+                if (error.isEmpty()) {
+                    batch.forEach(done -> done.complete(null));
                 } else {
-                    keep(served);
+                    requeue(batch);
                 }
-                pause = found.isEmpty() ? period : RETRY;
-                tell(found);
+                delay = error.isEmpty() ? resyncInterval : RETRY_DELAY;
+                recordResult(error);
             }
         } catch (InterruptedException e) {
             log.debug("Ended");
         }
     }
 
-    private synchronized List<CompletableFuture<Void>> await(Duration pause) throws InterruptedException {
-        Deadline end = Deadline.in(pause);
-        while (!asked && !end.isOver()) {
-            wait(Math.max(1, end.left().toMillis()));
+    private synchronized List<CompletableFuture<Void>> awaitTrigger(Duration delay) throws InterruptedException {
+        Deadline deadline = Deadline.after(delay);
+        while (!triggered && !deadline.isExpired()) {
+            wait(Math.max(1, deadline.remaining().toMillis()));
         }
-        asked = false;
-        List<CompletableFuture<Void>> served = waiting;
-        waiting = new ArrayList<>();
-        return served;
+        triggered = false;
+        List<CompletableFuture<Void>> batch = waiters;
+        waiters = new ArrayList<>();
+        return batch;
     }
 
-    private synchronized void keep(List<CompletableFuture<Void>> served) {
-        waiting.addAll(served);
+    private synchronized void requeue(List<CompletableFuture<Void>> batch) {
+        waiters.addAll(batch);
     }
 
-    private String attempt() throws InterruptedException {
+    private String runPass() throws InterruptedException {
         try {
-            round.run();
+            reconciler.run();
             return "";
         } catch (IOException e) {
             log.debug("Failed", e);
@@ -107,14 +107,14 @@ final class ReconcileLoop implements AutoCloseable {
         }
     }
 
-    private void tell(String found) {
-        if (!found.equals(trouble)) {
-            if (found.isEmpty()) {
+    private void recordResult(String error) {
+        if (!error.equals(lastError)) {
+            if (error.isEmpty()) {
                 log.info("Networks of this node are as they should be again");
             } else {
-                log.warn("Networks of this node are not as they should be: {}", found);
+                log.warn("Networks of this node are not as they should be: {}", error);
             }
-            trouble = found;
+            lastError = error;
         }
     }
 

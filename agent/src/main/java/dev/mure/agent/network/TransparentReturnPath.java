@@ -12,29 +12,29 @@ public interface TransparentReturnPath {
     TransparentReturnPath NONE = new TransparentReturnPath() {
 
         @Override
-        public boolean comeBack() {
+        public boolean isActive() {
             return false;
         }
 
         @Override
-        public int mended() {
+        public int repairCount() {
             return 0;
         }
 
         @Override
-        public CompletableFuture<Void> look() {
+        public CompletableFuture<Void> repair() {
             return CompletableFuture.completedFuture(null);
         }
     };
 
-    boolean comeBack();
+    boolean isActive();
 
     /**
      * Returns how often the configuration was restored because a part was missing, as when another process has removed
      * it.
      */
-    int mended();
+    int repairCount();
 
     /** Checks the configuration and restores missing parts. */
-    CompletableFuture<Void> look();
+    CompletableFuture<Void> repair();
 }

@@ -27,21 +27,21 @@ record VirtualIps(Map<String, List<String>> byAddress) {
     static VirtualIps of(NetworkTable table) {
         Map<String, SubnetLayout> networks = new HashMap<>();
         for (MeshNetwork network : table.mesh().getNetworksList()) {
-            DataPath.parts(network).ifPresent(parts -> networks.put(network.getId(), parts));
+            DataPath.layoutOf(network).ifPresent(layout -> networks.put(network.getId(), layout));
         }
-        Map<String, List<String>> found = new TreeMap<>();
+        Map<String, List<String>> targetsByIp = new TreeMap<>();
         for (Route route : table.routes()) {
-            for (RouteNetwork place : route.getNetworksList()) {
-                Optional<SubnetLayout> network = Optional.ofNullable(networks.get(place.getNetworkId()));
-                if (network.isPresent() && isIn(network.get().virtualIps(), place.getVirtualIp())) {
-                    List<String> targets = targets(route, place.getNetworkId(), network.get().range());
+            for (RouteNetwork attachment : route.getNetworksList()) {
+                Optional<SubnetLayout> network = Optional.ofNullable(networks.get(attachment.getNetworkId()));
+                if (network.isPresent() && isIn(network.get().virtualIps(), attachment.getVirtualIp())) {
+                    List<String> targets = targets(route, attachment.getNetworkId(), network.get().range());
                     if (!targets.isEmpty() || route.getTasksExpected()) {
-                        found.put(place.getVirtualIp(), targets);
+                        targetsByIp.put(attachment.getVirtualIp(), targets);
                     }
                 }
             }
         }
-        return new VirtualIps(found);
+        return new VirtualIps(targetsByIp);
     }
 
     private static List<String> targets(Route route, String networkId, AddressRange range) {

@@ -21,13 +21,13 @@ import java.util.stream.Stream;
  */
 public final class RouteAssembler {
 
-    private final List<RouteListener> followers;
+    private final List<RouteListener> listeners;
     private final Map<String, Route> services = new HashMap<>();
     private final Set<String> removedNodes = new HashSet<>();
     private Mesh mesh = Mesh.getDefaultInstance();
 
-    public RouteAssembler(RouteListener... followers) {
-        this.followers = List.of(followers);
+    public RouteAssembler(RouteListener... listeners) {
+        this.listeners = List.of(listeners);
     }
 
     /**
@@ -36,40 +36,40 @@ public final class RouteAssembler {
      * @return a future that completes when no listener uses older routes any more; empty if the update continues in
      *     further messages
      */
-    public Optional<CompletableFuture<Void>> take(Routes routes) {
+    public Optional<CompletableFuture<Void>> accept(Routes routes) {
         if (routes.getComplete()) {
             services.clear();
             removedNodes.clear();
         }
-        routes.getChangedList().forEach(route -> services.put(route.getServiceId(), whole(route)));
+        routes.getChangedList().forEach(route -> services.put(route.getServiceId(), expand(route)));
         routes.getRemovedServiceIdsList().forEach(services::remove);
         removedNodes.addAll(routes.getRemovedNodeIdsList());
         if (routes.hasMesh()) {
             mesh = routes.getMesh();
         }
-        return routes.getMore() ? Optional.empty() : Optional.of(tell(new RouteTable(services, removedNodes, mesh)));
+        return routes.getMore() ? Optional.empty() : Optional.of(notifyListeners(new RouteTable(services, removedNodes, mesh)));
     }
 
-    private Route whole(Route route) {
+    private Route expand(Route route) {
         if (!route.hasTargetChanges()) {
             return route;
         }
-        Route before = services.getOrDefault(route.getServiceId(), Route.getDefaultInstance());
+        Route previous = services.getOrDefault(route.getServiceId(), Route.getDefaultInstance());
         return route.toBuilder().clearTargetChanges().clearStartingChanges()
-                .addAllTargets(changed(before.getTargetsList(), route.getTargetChanges()))
-                .addAllStarting(changed(before.getStartingList(), route.getStartingChanges()))
+                .addAllTargets(applyChanges(previous.getTargetsList(), route.getTargetChanges()))
+                .addAllStarting(applyChanges(previous.getStartingList(), route.getStartingChanges()))
                 .build();
     }
 
-    private static List<RouteTarget> changed(List<RouteTarget> before, TargetChanges changes) {
+    private static List<RouteTarget> applyChanges(List<RouteTarget> previous, TargetChanges changes) {
         Set<String> removed = Set.copyOf(changes.getRemovedTaskIdsList());
-        Stream<RouteTarget> staying = before.stream().filter(target -> !removed.contains(target.getTaskId()));
-        return Stream.concat(staying, changes.getAddedList().stream())
+        Stream<RouteTarget> retained = previous.stream().filter(target -> !removed.contains(target.getTaskId()));
+        return Stream.concat(retained, changes.getAddedList().stream())
                 .sorted(Comparator.comparingInt(RouteTarget::getSlot)).toList();
     }
 
-    private CompletableFuture<Void> tell(RouteTable table) {
+    private CompletableFuture<Void> notifyListeners(RouteTable table) {
         return CompletableFuture.allOf(
-                followers.stream().map(follower -> follower.follow(table)).toArray(CompletableFuture[]::new));
+                listeners.stream().map(listener -> listener.applyRoutes(table)).toArray(CompletableFuture[]::new));
     }
 }

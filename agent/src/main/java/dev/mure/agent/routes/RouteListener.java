@@ -8,5 +8,5 @@ public interface RouteListener {
     /**
      * Switches to these routes. The future completes when no new traffic uses older routes any more. Does not block.
      */
-    CompletableFuture<Void> follow(RouteTable routes);
+    CompletableFuture<Void> applyRoutes(RouteTable routes);
 }

@@ -22,14 +22,14 @@ public final class BundledExecutable {
     }
 
     /** Writes the executable if necessary, and returns its path. */
-    public synchronized Path installed() throws IOException {
+    public synchronized Path install() throws IOException {
         if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), content)) {
             Files.createDirectories(file.getParent());
-            Path unfinished = file.resolveSibling("." + file.getFileName() + ".new");
-            Files.write(unfinished, content);
-            Files.setAttribute(unfinished, "unix:mode", 0755);
+            Path temporary = file.resolveSibling("." + file.getFileName() + ".new");
+            Files.write(temporary, content);
+            Files.setAttribute(temporary, "unix:mode", 0755);
             // Replace by rename, because processes that an earlier agent started still use the old file.
-            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         }
         return file;
     }

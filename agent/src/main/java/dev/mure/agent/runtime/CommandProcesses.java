@@ -19,7 +19,7 @@ public final class CommandProcesses {
 
     private static final String VARIABLE = "MURE_EXEC";
     private static final Path PROC = Path.of("/proc");
-    private static final Duration GRACE = Duration.ofSeconds(1);
+    private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
     private final String id;
 
@@ -43,27 +43,27 @@ public final class CommandProcesses {
     }
 
     /** Terminates the processes, and kills those that are still running after a grace period. */
-    public void end() throws InterruptedException {
-        List<ProcessHandle> found = running();
-        found.forEach(ProcessHandle::destroy);
-        Deadline deadline = Deadline.in(GRACE);
-        while (!found.isEmpty() && !deadline.isOver()) {
+    public void terminate() throws InterruptedException {
+        List<ProcessHandle> remaining = findRunning();
+        remaining.forEach(ProcessHandle::destroy);
+        Deadline deadline = Deadline.after(GRACE_PERIOD);
+        while (!remaining.isEmpty() && !deadline.isExpired()) {
             Thread.sleep(Duration.ofMillis(20));
-            found = running();
+            remaining = findRunning();
         }
-        found.forEach(ProcessHandle::destroyForcibly);
+        remaining.forEach(ProcessHandle::destroyForcibly);
     }
 
     /** Returns the number of running processes. */
     int count() {
-        return running().size();
+        return findRunning().size();
     }
 
-    private List<ProcessHandle> running() {
+    private List<ProcessHandle> findRunning() {
         List<ProcessHandle> running = new ArrayList<>();
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path process : processes) {
-                if (isOne(process)) {
+                if (hasVariable(process)) {
                     Optional<ProcessHandle> handle =
                             ProcessHandle.of(Long.parseLong(process.getFileName().toString()));
                     handle.ifPresent(running::add);
@@ -75,7 +75,7 @@ public final class CommandProcesses {
         return running;
     }
 
-    private boolean isOne(Path process) {
+    private boolean hasVariable(Path process) {
         return ProcessEnvironment.of(process).stream().anyMatch(entry -> entry.startsWith(variable()));
     }
 }

@@ -49,7 +49,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
     }
 
     /** Returns a copy with another container spec. */
-    public ContainerRequest with(ContainerSpec container) {
+    public ContainerRequest withSpec(ContainerSpec container) {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().setContainer(container).build(), imageDigest, files, login, endpointPorts,
                 attachments, name);

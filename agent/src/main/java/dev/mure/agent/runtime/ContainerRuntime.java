@@ -29,19 +29,19 @@ public interface ContainerRuntime extends AutoCloseable {
     }
 
     /** Returns all containers of that cluster and node, including exited ones, and no others. */
-    List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException, InterruptedException;
+    List<ExistingContainer> listContainers(NodeScope scope) throws ContainerRuntimeException, InterruptedException;
 
     /** Returns the containers on this host that belong to other nodes of the cluster, including exited ones. */
-    List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException, InterruptedException;
+    List<NeighbourContainer> listNeighbours(NodeScope scope) throws ContainerRuntimeException, InterruptedException;
 
     /**
      * Stops another node's container with the grace period that it was created with, and removes it. Succeeds if the
      * container is already gone.
      */
-    void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException;
+    void removeNeighbour(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException;
 
     /** Returns the names of the volumes on this host, excluding anonymous volumes. */
-    List<String> volumes() throws ContainerRuntimeException, InterruptedException;
+    List<String> listVolumes() throws ContainerRuntimeException, InterruptedException;
 
     /** Returns the container of a task, if it has one. */
     Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException;
@@ -58,7 +58,7 @@ public interface ContainerRuntime extends AutoCloseable {
      * @throws ContainerRuntimeException REGISTRY if the registry is unavailable for so long that another node should
      *     try
      */
-    ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+    ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> onRegistryProblem)
             throws ContainerRuntimeException, InterruptedException;
 
     /** Prepares a container without reporting registry problems. */
@@ -75,7 +75,7 @@ public interface ContainerRuntime extends AutoCloseable {
      * @param timeout for the registry's response
      * @throws ContainerRuntimeException IMAGE if every node would get the same error
      */
-    Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
+    Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration timeout)
             throws ContainerRuntimeException, InterruptedException;
 
     /**
@@ -83,13 +83,13 @@ public interface ContainerRuntime extends AutoCloseable {
      * otherwise from this host. Empty if the host does not have the image, or if the runtime's images have no such
      * metadata.
      */
-    default Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
+    default Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
 
     /** Returns the platforms and volumes of the image that a container was created from. */
-    default Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
+    default Optional<ImageDetails> describeImageOf(ContainerRef container, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         return Optional.empty();
     }
@@ -119,7 +119,7 @@ public interface ContainerRuntime extends AutoCloseable {
      * Waits indefinitely until the health of a running container differs from {@code lastSeen}. Empty if the container
      * is not running. Use one thread per container: a runtime may run the checks only while a caller waits here.
      */
-    Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen) throws ContainerRuntimeException, InterruptedException;
+    Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen) throws ContainerRuntimeException, InterruptedException;
 
     /**
      * Waits indefinitely until an exited container is running again, which means that it was restarted externally.
@@ -152,7 +152,7 @@ public interface ContainerRuntime extends AutoCloseable {
     List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException, InterruptedException;
 
     /** Returns the resource usage of those containers that are running and can be read within the timeout. */
-    UsageSample measure(List<ContainerRef> containers, Duration limit) throws InterruptedException;
+    UsageSample sampleUsage(List<ContainerRef> containers, Duration timeout) throws InterruptedException;
 
     /** Returns access to the containers' logs and to command execution. */
     TaskAccess access();

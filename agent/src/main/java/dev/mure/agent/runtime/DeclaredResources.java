@@ -15,7 +15,7 @@ public final class DeclaredResources {
 
     public static final String EXPECTED = "KIND=COUNT, or KIND=NAME for one that has a name";
 
-    private static final Pattern TEXT = Pattern.compile("([A-Za-z0-9][A-Za-z0-9_.-]{0,62})=(\\S{1,200})");
+    private static final Pattern DECLARATION = Pattern.compile("([A-Za-z0-9][A-Za-z0-9_.-]{0,62})=(\\S{1,200})");
     private static final Pattern COUNT = Pattern.compile("\\d{1,9}");
 
     private DeclaredResources() {}
@@ -23,14 +23,14 @@ public final class DeclaredResources {
     /**
      * @throws IllegalArgumentException with the malformed declaration as its message
      */
-    public static List<GenericResource> parse(List<String> texts) {
-        return texts.stream().map(DeclaredResources::parse).toList();
+    public static List<GenericResource> parse(List<String> declarations) {
+        return declarations.stream().map(DeclaredResources::parse).toList();
     }
 
-    private static GenericResource parse(String text) {
-        Matcher matcher = TEXT.matcher(text);
+    private static GenericResource parse(String declaration) {
+        Matcher matcher = DECLARATION.matcher(declaration);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException(text);
+            throw new IllegalArgumentException(declaration);
         }
         return of(matcher.group(1), matcher.group(2));
     }

@@ -27,8 +27,8 @@ public record ExistingContainer(ContainerRef container, ContainerState state, Co
     }
 
     /** Returns a copy with another health status. */
-    public ExistingContainer withHealth(ContainerHealth now) {
-        return new ExistingContainer(container, state, now, imageDigest, ports, imageVolumes);
+    public ExistingContainer withHealth(ContainerHealth newHealth) {
+        return new ExistingContainer(container, state, newHealth, imageDigest, ports, imageVolumes);
     }
 
     /** Creates an instance without a health check, digest or ports. */

@@ -11,35 +11,35 @@ import java.util.Locale;
 public final class FailedCommand implements RunningCommand {
 
     private static final int NOT_FOUND = 127;
-    public static final int NOT_RUNNABLE = 126;
+    public static final int NOT_EXECUTABLE = 126;
 
-    private final String why;
+    private final String reason;
     private final boolean terminal;
-    private boolean said;
+    private boolean reasonSent;
 
     /**
      * @param reason the error message, as a container engine would report it
      */
-    public FailedCommand(String why, boolean terminal) {
-        this.why = why;
+    public FailedCommand(String reason, boolean terminal) {
+        this.reason = reason;
         this.terminal = terminal;
     }
 
     @Override
     public TaskOutput read() {
-        if (said) {
-            return TaskOutput.newBuilder().setExitCode(exitCode(why)).build();
+        if (reasonSent) {
+            return TaskOutput.newBuilder().setExitCode(exitCode(reason)).build();
         }
-        said = true;
+        reasonSent = true;
         return terminal
-                ? TaskOutput.newBuilder().setData(ByteString.copyFromUtf8(why + "\r\n")).build()
-                : TaskOutput.newBuilder().setErrorData(ByteString.copyFromUtf8(why + "\n")).build();
+                ? TaskOutput.newBuilder().setData(ByteString.copyFromUtf8(reason + "\r\n")).build()
+                : TaskOutput.newBuilder().setErrorData(ByteString.copyFromUtf8(reason + "\n")).build();
     }
 
     /** Returns the exit code of a command that could not be started for the given reason. */
-    public static int exitCode(String why) {
-        String words = why.toLowerCase(Locale.ROOT);
-        return words.contains("not found") || words.contains("no such ") ? NOT_FOUND : NOT_RUNNABLE;
+    public static int exitCode(String reason) {
+        String lowerCase = reason.toLowerCase(Locale.ROOT);
+        return lowerCase.contains("not found") || lowerCase.contains("no such ") ? NOT_FOUND : NOT_EXECUTABLE;
     }
 
     @Override

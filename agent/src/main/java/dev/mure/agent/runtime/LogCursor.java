@@ -20,33 +20,33 @@ import java.util.Optional;
 public final class LogCursor {
 
     /** Maximum length of a line; a longer line is split. */
-    public static final int MOST_BYTES = 256 << 10;
+    public static final int MAX_LINE_BYTES = 256 << 10;
     /**
      * Number of recent timestamps whose chunks are counted. The chunks of a long line may be interleaved with lines of
      * the other stream.
      */
-    private static final int TIMES = 1_000;
+    private static final int MAX_TRACKED_TIMESTAMPS = 1_000;
 
-    private final Map<Instant, Integer> numbers = new LinkedHashMap<>(16, 0.75f, true) {
+    private final Map<Instant, Integer> chunkCounts = new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Instant, Integer> eldest) {
-            return size() > TIMES;
+            return size() > MAX_TRACKED_TIMESTAMPS;
         }
     };
     /** The unterminated line of each stream, in the order of their last chunks. */
-    private final Map<Boolean, LogLine> open = new LinkedHashMap<>();
+    private final Map<Boolean, LogLine> partialLines = new LinkedHashMap<>();
     private final Optional<LogPosition> after;
     private final Instant since;
-    private boolean there;
-    private boolean started;
+    private boolean reachedStart;
+    private boolean reachedSince;
     private Optional<LogPosition> position = Optional.empty();
 
     private LogCursor(Optional<LogPosition> after, Instant since) {
         this.after = after;
         this.since = since;
-        this.there = after.isEmpty();
+        this.reachedStart = after.isEmpty();
     }
 
     /**
@@ -60,68 +60,68 @@ public final class LogCursor {
     }
 
     /** Consumes the next chunk, and returns the line that it completes, if that line is unread. */
-    public Optional<LogLine> next(LogLine piece) {
-        Instant time = instant(piece.getAt());
-        int number = numbers.merge(time, 1, Integer::sum);
-        boolean read = !there && !reach(time, number);
-        LogLine before = open.remove(piece.getErrorOutput());
-        LogLine line = piece.toBuilder()
+    public Optional<LogLine> next(LogLine chunk) {
+        Instant time = instant(chunk.getAt());
+        int number = chunkCounts.merge(time, 1, Integer::sum);
+        boolean alreadyRead = !reachedStart && !advanceToStart(time, number);
+        LogLine partial = partialLines.remove(chunk.getErrorOutput());
+        LogLine line = chunk.toBuilder()
                 .setNumber(number)
-                .setText(before == null ? piece.getText() : before.getText().concat(piece.getText()))
+                .setText(partial == null ? chunk.getText() : partial.getText().concat(chunk.getText()))
                 .build();
-        if (isWhole(line.getText())) {
-            return read ? passed(line) : wanted(line);
+        if (isComplete(line.getText())) {
+            return alreadyRead ? skip(line) : emit(line);
         }
-        if (read && there) {
+        if (alreadyRead && reachedStart) {
             // A position can be at an unterminated chunk only if the remainder of the log was delivered, so the partial
             // lines have been read.
-            open.clear();
-            return passed(line);
+            partialLines.clear();
+            return skip(line);
         }
-        open.put(piece.getErrorOutput(), line);
+        partialLines.put(chunk.getErrorOutput(), line);
         return Optional.empty();
     }
 
     /** Checks whether the start position is reached; returns true if it was reached before this chunk. */
-    private boolean reach(Instant time, int number) {
-        LogPosition place = after.orElseThrow();
-        Instant at = instant(place.getAt());
-        if (place.getNumber() == 0) {
-            there = !time.isBefore(at);
-            return there;
+    private boolean advanceToStart(Instant time, int number) {
+        LogPosition start = after.orElseThrow();
+        Instant at = instant(start.getAt());
+        if (start.getNumber() == 0) {
+            reachedStart = !time.isBefore(at);
+            return reachedStart;
         }
-        there = time.equals(at) && number >= place.getNumber();
+        reachedStart = time.equals(at) && number >= start.getNumber();
         return false;
     }
 
-    private Optional<LogLine> passed(LogLine line) {
-        position = Optional.of(place(line));
+    private Optional<LogLine> skip(LogLine line) {
+        position = Optional.of(positionOf(line));
         return Optional.empty();
     }
 
-    private Optional<LogLine> wanted(LogLine line) {
-        position = Optional.of(place(line));
-        started |= !instant(line.getAt()).isBefore(since);
-        return started ? Optional.of(line) : Optional.empty();
+    private Optional<LogLine> emit(LogLine line) {
+        position = Optional.of(positionOf(line));
+        reachedSince |= !instant(line.getAt()).isBefore(since);
+        return reachedSince ? Optional.of(line) : Optional.empty();
     }
 
-    private static boolean isWhole(ByteString text) {
-        return text.size() >= MOST_BYTES || (!text.isEmpty() && text.byteAt(text.size() - 1) == '\n');
+    private static boolean isComplete(ByteString text) {
+        return text.size() >= MAX_LINE_BYTES || (!text.isEmpty() && text.byteAt(text.size() - 1) == '\n');
     }
 
     /** Returns the unterminated lines, at the end of the log. */
-    public List<LogLine> rest() {
-        List<LogLine> rest = new ArrayList<>();
-        if (there) {
-            open.values().forEach(line -> wanted(line).ifPresent(rest::add));
-            open.clear();
+    public List<LogLine> flush() {
+        List<LogLine> remaining = new ArrayList<>();
+        if (reachedStart) {
+            partialLines.values().forEach(line -> emit(line).ifPresent(remaining::add));
+            partialLines.clear();
         }
-        return rest;
+        return remaining;
     }
 
     /** True if the start position has been reached. */
-    public boolean isThere() {
-        return there;
+    public boolean hasReachedStart() {
+        return reachedStart;
     }
 
     /** Returns the position of the last line consumed; empty if there was none. */
@@ -136,7 +136,7 @@ public final class LogCursor {
                 .build();
     }
 
-    private static LogPosition place(LogLine line) {
+    private static LogPosition positionOf(LogLine line) {
         return LogPosition.newBuilder().setAt(line.getAt()).setNumber(line.getNumber()).build();
     }
 

@@ -6,8 +6,8 @@ package dev.mure.agent.runtime;
  */
 public final class LogRetention {
 
-    public static final long FILE_BYTES = 16L << 20;
-    public static final int FILES = 2;
+    public static final long MAX_FILE_BYTES = 16L << 20;
+    public static final int MAX_FILES = 2;
 
     private LogRetention() {}
 }

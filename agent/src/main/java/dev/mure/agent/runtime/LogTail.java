@@ -11,10 +11,10 @@ import java.util.Optional;
 public final class LogTail {
 
     /** More compact than a {@code LogPosition}, because there may be one for each line of a log. */
-    private record Place(Instant at, int number) {}
+    private record CompactPosition(Instant at, int number) {}
 
     private final LogCursor cursor = LogCursor.at(Optional.empty(), Instant.EPOCH);
-    private final Deque<Place> places = new ArrayDeque<>();
+    private final Deque<CompactPosition> positions = new ArrayDeque<>();
     private final long lines;
 
     public LogTail(int lines) {
@@ -22,24 +22,24 @@ public final class LogTail {
     }
 
     /** Consumes the next chunk. */
-    public void next(LogLine piece) {
-        cursor.next(piece).ifPresent(this::add);
+    public void next(LogLine chunk) {
+        cursor.next(chunk).ifPresent(this::add);
     }
 
     private void add(LogLine line) {
-        places.addLast(new Place(LogCursor.instant(line.getAt()), line.getNumber()));
-        if (places.size() > lines + 1) {
-            places.removeFirst();
+        positions.addLast(new CompactPosition(LogCursor.instant(line.getAt()), line.getNumber()));
+        if (positions.size() > lines + 1) {
+            positions.removeFirst();
         }
     }
 
     /** Returns the position after which the last lines begin; empty if no other lines precede them. */
-    public Optional<LogPosition> place() {
-        cursor.rest().forEach(this::add);
-        return places.size() > lines
+    public Optional<LogPosition> startPosition() {
+        cursor.flush().forEach(this::add);
+        return positions.size() > lines
                 ? Optional.of(LogPosition.newBuilder()
-                        .setAt(LogCursor.timestamp(places.getFirst().at))
-                        .setNumber(places.getFirst().number)
+                        .setAt(LogCursor.timestamp(positions.getFirst().at))
+                        .setNumber(positions.getFirst().number)
                         .build())
                 : Optional.empty();
     }

@@ -10,7 +10,7 @@ import java.util.List;
  * @param slot the slot that the container was created for
  * @param volumes the names of the volumes that the container mounts
  */
-public record NeighbourContainer(String nodeId, ContainerRef container, SlotKey user, List<String> volumes) {
+public record NeighbourContainer(String nodeId, ContainerRef container, SlotKey slot, List<String> volumes) {
 
     public NeighbourContainer {
         volumes = List.copyOf(volumes);

@@ -20,8 +20,8 @@ public interface NetworkAccess {
     NetworkAttachments attach(Assignment task) throws ContainerRuntimeException, InterruptedException;
 
     /** Reports that a network has disappeared from the engine, so that it is recreated soon. Does not block. */
-    default void missing() {}
+    default void onNetworkMissing() {}
 
     /** Reports that a container with attachments has started. Does not block. */
-    default void started() {}
+    default void onContainerStarted() {}
 }

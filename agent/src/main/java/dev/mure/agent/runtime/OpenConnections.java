@@ -21,31 +21,31 @@ import java.util.stream.Stream;
  * @param procNet the process's network directory, such as {@code /proc/7/net}
  * @param ports matches the ports that belong to the process
  */
-public record OpenConnections(Path net, IntPredicate ports) {
+public record OpenConnections(Path procNet, IntPredicate ports) {
 
     /** A process that has not accepted its pending connections by then is assumed never to do so. */
-    private static final Duration ACCEPTING = Duration.ofSeconds(3);
-    private static final Duration SHORT_LOOK = Duration.ofMillis(20);
+    private static final Duration ACCEPT_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration ACCEPT_POLL_INTERVAL = Duration.ofMillis(20);
     /** Longer, because the socket table may be large. */
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration DRAIN_POLL_INTERVAL = Duration.ofMillis(200);
 
     /** Captures the local port, the state and, for a listening socket, the length of the accept queue. */
-    private static final Pattern SOCKET = Pattern
+    private static final Pattern SOCKET_LINE = Pattern
             .compile("(?m)^ *\\d+: [0-9A-F]+:([0-9A-F]{4}) [0-9A-F:]+ ([0-9A-F]{2}) [0-9A-F]{8}:([0-9A-F]{8}) ");
-    private static final String LISTENS = "0A";
+    private static final String LISTEN_STATE = "0A";
     /** ESTABLISHED, SYN_RECV and CLOSE_WAIT. */
-    private static final Set<String> OPEN = Set.of("01", "03", "08");
+    private static final Set<String> OPEN_STATES = Set.of("01", "03", "08");
 
-    private record Socket(int port, String state, boolean hasWaiting) {}
+    private record Socket(int port, String state, boolean hasPending) {}
 
     /**
      * Waits briefly until the process has accepted all pending connections, because those still queued are reset when
      * it exits, even on a graceful shutdown.
      */
     public void awaitAccepted() throws InterruptedException {
-        Deadline end = Deadline.in(ACCEPTING);
-        while (!areAccepted() && !end.isOver()) {
-            Thread.sleep(SHORT_LOOK);
+        Deadline deadline = Deadline.after(ACCEPT_TIMEOUT);
+        while (!isAcceptQueueEmpty() && !deadline.isExpired()) {
+            Thread.sleep(ACCEPT_POLL_INTERVAL);
         }
     }
 
@@ -54,42 +54,42 @@ public record OpenConnections(Path net, IntPredicate ports) {
      *
      * @param timeout the maximum wait; re-evaluated at each poll
      */
-    public void awaitNone(Supplier<Duration> limit) throws InterruptedException {
-        long begin = System.nanoTime();
-        while (System.nanoTime() - begin < limit.get().toNanos() && !areNone()) {
-            Thread.sleep(LOOK);
+    public void awaitDrained(Supplier<Duration> timeout) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        while (System.nanoTime() - startNanos < timeout.get().toNanos() && !isDrained()) {
+            Thread.sleep(DRAIN_POLL_INTERVAL);
         }
     }
 
-    boolean areAccepted() {
-        return sockets().stream().noneMatch(socket -> socket.state.equals(LISTENS) && socket.hasWaiting);
+    boolean isAcceptQueueEmpty() {
+        return sockets().stream().noneMatch(socket -> socket.state.equals(LISTEN_STATE) && socket.hasPending);
     }
 
     /** True if no inbound connection is open. The process's outbound connections are ignored. */
-    boolean areNone() {
+    boolean isDrained() {
         List<Socket> sockets = sockets();
-        Set<Integer> doors = sockets.stream()
-                .filter(socket -> socket.state.equals(LISTENS))
+        Set<Integer> listeningPorts = sockets.stream()
+                .filter(socket -> socket.state.equals(LISTEN_STATE))
                 .map(Socket::port)
                 .collect(Collectors.toSet());
-        return sockets.stream().noneMatch(socket -> OPEN.contains(socket.state) && doors.contains(socket.port));
+        return sockets.stream().noneMatch(socket -> OPEN_STATES.contains(socket.state) && listeningPorts.contains(socket.port));
     }
 
     private List<Socket> sockets() {
         return Stream.of("tcp", "tcp6")
-                .flatMap(family -> SOCKET.matcher(read(net.resolve(family))).results())
-                .map(OpenConnections::socket)
+                .flatMap(family -> SOCKET_LINE.matcher(read(procNet.resolve(family))).results())
+                .map(OpenConnections::parseSocket)
                 .filter(socket -> ports.test(socket.port))
                 .toList();
     }
 
-    private static Socket socket(MatchResult found) {
-        return new Socket(Integer.parseInt(found.group(1), 16), found.group(2), !found.group(3).equals("00000000"));
+    private static Socket parseSocket(MatchResult match) {
+        return new Socket(Integer.parseInt(match.group(1), 16), match.group(2), !match.group(3).equals("00000000"));
     }
 
-    private static String read(Path list) {
+    private static String read(Path file) {
         try {
-            return Files.readString(list);
+            return Files.readString(file);
         } catch (IOException e) {
             return "";
         }

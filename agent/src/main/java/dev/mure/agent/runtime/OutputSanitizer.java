@@ -19,26 +19,26 @@ public final class OutputSanitizer {
      */
     private static final Pattern TERMINAL_SEQUENCE = Pattern.compile("\u001B\\[[0-?]*[ -/]*[@-~]");
     private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}\\u0080-\\u009F\\u2028\\u2029]");
-    private static final Pattern BLANKS = Pattern.compile("\\s+");
+    private static final Pattern WHITESPACE = Pattern.compile("\\s+");
 
     private OutputSanitizer() {}
 
     /** Returns the last non-blank lines, oldest first, each sanitized and truncated. */
     public static List<String> lastLines(List<String> output) {
-        List<String> lines = output.stream().map(OutputSanitizer::printable).filter(line -> !line.isBlank()).toList();
+        List<String> lines = output.stream().map(OutputSanitizer::stripControls).filter(line -> !line.isBlank()).toList();
         return lines.subList(Math.max(0, lines.size() - MAX_LINES), lines.size()).stream()
-                .map(line -> cut(line, MAX_LINE_CHARS))
+                .map(line -> truncate(line, MAX_LINE_CHARS))
                 .toList();
     }
 
     /** Collapses a health check's output into one short line. */
     public static String oneLine(String output) {
-        return cut(BLANKS.matcher(printable(BLANKS.matcher(output).replaceAll(" "))).replaceAll(" ").strip(),
+        return truncate(WHITESPACE.matcher(stripControls(WHITESPACE.matcher(output).replaceAll(" "))).replaceAll(" ").strip(),
                 MAX_CHECK_CHARS);
     }
 
     /** Truncates the string with an ellipsis if it is too long. Never splits a surrogate pair. */
-    public static String cut(String text, int maxChars) {
+    public static String truncate(String text, int maxChars) {
         if (text.length() <= maxChars) {
             return text;
         }
@@ -46,7 +46,7 @@ public final class OutputSanitizer {
         return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end) + "…";
     }
 
-    private static String printable(String line) {
+    private static String stripControls(String line) {
         String plain = TERMINAL_SEQUENCE.matcher(line.replace('\t', ' ')).replaceAll("");
         return CONTROL.matcher(plain).replaceAll("").stripTrailing();
     }

@@ -12,10 +12,10 @@ import java.util.concurrent.locks.LockSupport;
 /** Reads the environment with which a process was started, by which the agent identifies its owner. */
 public final class ProcessEnvironment {
 
-    private static final Duration LIMIT = Duration.ofSeconds(1);
-    private static final Duration LOOK = Duration.ofMillis(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
     /** Number of empty reads after which a process is taken to have no environment at all. */
-    private static final int LOOKS = 10;
+    private static final int MAX_EMPTY_READS = 10;
 
     private ProcessEnvironment() {}
 
@@ -25,19 +25,19 @@ public final class ProcessEnvironment {
      * @param process the process's directory, such as {@code /proc/7}
      */
     public static List<String> of(Path process) {
-        Deadline end = Deadline.in(LIMIT);
-        int none = 0;
+        Deadline deadline = Deadline.after(TIMEOUT);
+        int emptyReads = 0;
         // During an exec the environment is briefly empty, and a read just before it is truncated.
-        while (!end.isOver()) {
-            String all = read(process, "environ");
-            if (!all.isEmpty() && all.equals(read(process, "environ"))) {
-                return List.of(all.split("\0", -1));
+        while (!deadline.isExpired()) {
+            String environ = read(process, "environ");
+            if (!environ.isEmpty() && environ.equals(read(process, "environ"))) {
+                return List.of(environ.split("\0", -1));
             }
-            boolean isOver = !Files.exists(process.resolve("exe")); // Also true for a kernel thread.
-            if (isOver || (all.isEmpty() && !read(process, "cmdline").isEmpty() && ++none == LOOKS)) {
+            boolean exited = !Files.exists(process.resolve("exe")); // Also true for a kernel thread.
+            if (exited || (environ.isEmpty() && !read(process, "cmdline").isEmpty() && ++emptyReads == MAX_EMPTY_READS)) {
                 return List.of();
             }
-            LockSupport.parkNanos(LOOK.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         return List.of();
     }

@@ -8,7 +8,7 @@ public final class RegistryLogins {
 
     private RegistryLogins() {}
 
-    public static StoredLogin of(RegistryLogin sent) {
-        return new StoredLogin(sent.getUsername(), sent.getPassword(), sent.getIdentityToken());
+    public static StoredLogin of(RegistryLogin login) {
+        return new StoredLogin(login.getUsername(), login.getPassword(), login.getIdentityToken());
     }
 }

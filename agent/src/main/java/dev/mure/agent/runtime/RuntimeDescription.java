@@ -18,11 +18,11 @@ import java.util.List;
  * @param swarmNodeId the engine's node id in a Docker Swarm; empty if it is in none
  * @param labels the labels from the engine's configuration, sorted by key
  */
-public record RuntimeDescription(String runtime, String version, SpecSupport support, List<Path> data,
+public record RuntimeDescription(String runtime, String version, SpecSupport support, List<Path> dataDirectories,
         boolean portsAtStart, List<GenericResource> resources, String swarmNodeId, List<Label> labels) {
 
     public RuntimeDescription {
-        data = List.copyOf(data);
+        dataDirectories = List.copyOf(dataDirectories);
         resources = List.copyOf(resources);
         labels = List.copyOf(labels);
     }

@@ -25,7 +25,7 @@ public record SpecSupport(List<String> unsupported, List<String> ignored) {
 
     private static final String LOG_DRIVER = "log_driver";
     /** Fields that the scheduler implements. */
-    private static final Set<String> PLACED = Set.of("resources.limits.generic_resources");
+    private static final Set<String> SCHEDULER_FIELDS = Set.of("resources.limits.generic_resources");
 
     /**
      * Returns the support of a runtime that implements the given fields. Other fields are rejected if they were added
@@ -33,18 +33,18 @@ public record SpecSupport(List<String> unsupported, List<String> ignored) {
      * fail.
      */
     public static SpecSupport honouring(Set<String> fields) {
-        Map<String, FieldDescriptor> others = new TreeMap<>();
-        ContainerSpec.getDescriptor().getFields().forEach(field -> others.put("container." + field.getName(), field));
+        Map<String, FieldDescriptor> unimplemented = new TreeMap<>();
+        ContainerSpec.getDescriptor().getFields().forEach(field -> unimplemented.put("container." + field.getName(), field));
         ResourceAmounts.getDescriptor().getFields()
-                .forEach(field -> others.put("resources.limits." + field.getName(), field));
+                .forEach(field -> unimplemented.put("resources.limits." + field.getName(), field));
         Resources.getDescriptor().getFields().stream().filter(field -> field.getJavaType() != JavaType.MESSAGE)
-                .forEach(field -> others.put("resources." + field.getName(), field));
-        others.put(LOG_DRIVER, TaskSpec.getDescriptor().findFieldByName(LOG_DRIVER));
-        others.keySet().removeAll(PLACED);
-        others.keySet().removeAll(fields);
-        Map<Boolean, List<String>> byAge = others.entrySet().stream().collect(Collectors.partitioningBy(
-                other -> isNew(other.getValue()), Collectors.mapping(Map.Entry::getKey, Collectors.toList())));
-        return new SpecSupport(byAge.getOrDefault(true, List.of()), byAge.getOrDefault(false, List.of()));
+                .forEach(field -> unimplemented.put("resources." + field.getName(), field));
+        unimplemented.put(LOG_DRIVER, TaskSpec.getDescriptor().findFieldByName(LOG_DRIVER));
+        unimplemented.keySet().removeAll(SCHEDULER_FIELDS);
+        unimplemented.keySet().removeAll(fields);
+        Map<Boolean, List<String>> byIsNew = unimplemented.entrySet().stream().collect(Collectors.partitioningBy(
+                entry -> isNew(entry.getValue()), Collectors.mapping(Map.Entry::getKey, Collectors.toList())));
+        return new SpecSupport(byIsNew.getOrDefault(true, List.of()), byIsNew.getOrDefault(false, List.of()));
     }
 
     /** Returns a copy in which the given fields are unsupported too. */

@@ -14,7 +14,7 @@ public interface TaskAccess {
     /** Receives a log in batches. May block, which applies backpressure to the reader. */
     @FunctionalInterface
     interface LogSink {
-        void take(LogLines lines) throws IOException, InterruptedException;
+        void accept(LogLines lines) throws IOException, InterruptedException;
     }
 
     /** Reads a log; in follow mode, until the container has exited. */
@@ -22,5 +22,5 @@ public interface TaskAccess {
             throws ContainerRuntimeException, IOException, InterruptedException;
 
     /** Starts a command in a running container. */
-    RunningCommand run(ContainerRef container, TaskCommand command) throws ContainerRuntimeException, InterruptedException;
+    RunningCommand exec(ContainerRef container, TaskCommand command) throws ContainerRuntimeException, InterruptedException;
 }

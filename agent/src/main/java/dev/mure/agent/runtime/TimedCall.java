@@ -18,16 +18,16 @@ public final class TimedCall {
      * @param operation names the call in thread dumps and messages
      * @throws ContainerRuntimeException if the call throws it, or UNREACHABLE on a timeout
      */
-    public static <T> T make(String what, Duration limit, Callable<T> call)
+    public static <T> T run(String operation, Duration timeout, Callable<T> call)
             throws ContainerRuntimeException, InterruptedException {
         FutureTask<T> task = new FutureTask<>(call);
-        Thread thread = Thread.ofVirtual().name("call-" + what).start(task);
+        Thread thread = Thread.ofVirtual().name("call-" + operation).start(task);
         try {
-            return task.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            return task.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             thread.interrupt();
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
-                    what + ": no answer within " + limit.toSeconds() + " s",
+                    operation + ": no answer within " + timeout.toSeconds() + " s",
                     e);
         } catch (InterruptedException e) {
             thread.interrupt();

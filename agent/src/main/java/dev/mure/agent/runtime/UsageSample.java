@@ -9,7 +9,7 @@ import java.util.Map;
  * @param readings for the containers that are running and could be read in time
  * @param problem a one-line, human-readable reason why some running containers are missing; empty if none is
  */
-public record UsageSample(Map<ContainerRef, Reading> found, String trouble) {
+public record UsageSample(Map<ContainerRef, Reading> readings, String problem) {
 
     /**
      * One reading of a container's counters.
@@ -21,6 +21,6 @@ public record UsageSample(Map<ContainerRef, Reading> found, String trouble) {
     public record Reading(long memoryBytes, Duration cpuTime, Duration at) {}
 
     public UsageSample {
-        found = Map.copyOf(found);
+        readings = Map.copyOf(readings);
     }
 }

@@ -32,10 +32,10 @@ final class ManagerProbe {
     private ManagerProbe() {}
 
     /** Returns true if the manager responds within the timeout. Blocks. */
-    static boolean answers(Channel channel, Duration limit) {
+    static boolean isResponsive(Channel channel, Duration timeout) {
         try {
             Empty _ = ClientCalls.blockingUnaryCall(channel, CHECK,
-                    CallOptions.DEFAULT.withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS),
+                    CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS),
                     Empty.getDefaultInstance());
             return true;
         } catch (StatusRuntimeException e) {

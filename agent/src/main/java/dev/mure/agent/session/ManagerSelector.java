@@ -21,7 +21,7 @@ final class ManagerSelector {
     private final Random random;
     private final Set<String> known = new LinkedHashSet<>();
     private final Deque<String> round = new ArrayDeque<>();
-    private Optional<String> lastGood = Optional.empty();
+    private Optional<String> lastConnected = Optional.empty();
 
     /**
      * Creates a selector. At least one of the two lists must be non-empty.
@@ -44,7 +44,7 @@ final class ManagerSelector {
         if (round.isEmpty()) {
             List<String> shuffled = new ArrayList<>(known);
             Collections.shuffle(shuffled, random);
-            lastGood.filter(shuffled::remove).ifPresent(good -> shuffled.addFirst(good));
+            lastConnected.filter(shuffled::remove).ifPresent(preferred -> shuffled.addFirst(preferred));
             round.addAll(shuffled);
         }
         return round.removeFirst();
@@ -55,15 +55,15 @@ final class ManagerSelector {
     }
 
     /** Records that the manager serves this agent, so that it is tried first after the session. */
-    void served(String manager) {
-        lastGood = Optional.of(manager);
+    void onConnected(String manager) {
+        lastConnected = Optional.of(manager);
         round.clear();
     }
 
     /** Records that the session with the manager was lost, so that it is tried last in the next round. */
-    void lost(String manager) {
-        if (lastGood.filter(manager::equals).isPresent()) {
-            lastGood = Optional.empty();
+    void onDisconnected(String manager) {
+        if (lastConnected.filter(manager::equals).isPresent()) {
+            lastConnected = Optional.empty();
             round.clear();
             List<String> others = new ArrayList<>(known);
             others.remove(manager);
@@ -74,7 +74,7 @@ final class ManagerSelector {
     }
 
     /** Replaces the known managers with the cluster's list. The configured addresses are retained. */
-    void learn(Collection<String> managers) {
+    void update(Collection<String> managers) {
         known.clear();
         known.addAll(managers);
         known.addAll(configured);

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManagerStream implements AutoCloseable {
 
-    private static final int QUEUE = 16;
+    private static final int QUEUE_CAPACITY = 16;
 
-    private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(QUEUE + 1);
-    private final AtomicReference<@Nullable SessionEndedException> ended = new AtomicReference<>();
+    private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(QUEUE_CAPACITY + 1);
+    private final AtomicReference<@Nullable SessionEndedException> endCause = new AtomicReference<>();
     private final Callbacks callbacks = new Callbacks();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition ready = lock.newCondition();
@@ -37,7 +37,7 @@ final class ManagerStream implements AutoCloseable {
 
         record Message(ManagerMessage message) implements Event {}
 
-        record End(SessionEndedException why) implements Event {}
+        record End(SessionEndedException cause) implements Event {}
     }
 
     private ManagerStream() {}
@@ -53,19 +53,19 @@ final class ManagerStream implements AutoCloseable {
      *
      * @throws SessionEndedException if the stream has ended, or the transport was not ready within the timeout
      */
-    void send(AgentMessage message, Duration limit) throws SessionEndedException, InterruptedException {
-        long left = limit.toNanos();
+    void send(AgentMessage message, Duration timeout) throws SessionEndedException, InterruptedException {
+        long remainingNanos = timeout.toNanos();
         lock.lock();
         try {
-            while (ended.get() == null && !call.map(ClientCallStreamObserver::isReady).orElse(false)) {
-                if (left <= 0) {
-                    throw new SessionEndedException("the manager takes no messages for " + limit.toMillis() + " ms");
+            while (endCause.get() == null && !call.map(ClientCallStreamObserver::isReady).orElse(false)) {
+                if (remainingNanos <= 0) {
+                    throw new SessionEndedException("the manager takes no messages for " + timeout.toMillis() + " ms");
                 }
-                left = ready.awaitNanos(left);
+                remainingNanos = ready.awaitNanos(remainingNanos);
             }
-            SessionEndedException why = ended.get();
-            if (why != null) {
-                throw why;
+            SessionEndedException cause = endCause.get();
+            if (cause != null) {
+                throw cause;
             }
             call.orElseThrow().onNext(message);
         } finally {
@@ -74,8 +74,8 @@ final class ManagerStream implements AutoCloseable {
     }
 
     /** Returns the next message; empty on timeout. Only one thread may call this at a time. */
-    Optional<ManagerMessage> receive(Duration limit) throws SessionEndedException, InterruptedException {
-        return switch (events.poll(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+    Optional<ManagerMessage> receive(Duration timeout) throws SessionEndedException, InterruptedException {
+        return switch (events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
             case null -> Optional.empty();
             case Event.Message(ManagerMessage message) -> {
                 // The queue now has space for one more message.
@@ -87,16 +87,16 @@ final class ManagerStream implements AutoCloseable {
                 }
                 yield Optional.of(message);
             }
-            case Event.End(SessionEndedException why) -> throw why;
+            case Event.End(SessionEndedException cause) -> throw cause;
         };
     }
 
     /** Cancels the stream. The receiving thread gets the given exception. */
-    void fail(SessionEndedException why) {
-        callbacks.end(why);
+    void fail(SessionEndedException cause) {
+        callbacks.end(cause);
         lock.lock();
         try {
-            call.ifPresent(open -> open.cancel(why.reason(), null));
+            call.ifPresent(activeCall -> activeCall.cancel(cause.reason(), null));
         } finally {
             lock.unlock();
         }
@@ -107,7 +107,7 @@ final class ManagerStream implements AutoCloseable {
     public void close() {
         lock.lock();
         try {
-            if (ended.get() == null) {
+            if (endCause.get() == null) {
                 call.ifPresent(ClientCallStreamObserver::onCompleted);
             }
         } finally {
@@ -120,7 +120,7 @@ final class ManagerStream implements AutoCloseable {
 
         @Override
         public void beforeStart(ClientCallStreamObserver<AgentMessage> requests) {
-            requests.disableAutoRequestWithInitial(QUEUE);
+            requests.disableAutoRequestWithInitial(QUEUE_CAPACITY);
             requests.setOnReadyHandler(this::wakeSender);
             lock.lock();
             try {
@@ -147,9 +147,9 @@ final class ManagerStream implements AutoCloseable {
             end(new SessionEndedException("the manager ended the session"));
         }
 
-        void end(SessionEndedException why) {
-            if (ended.compareAndSet(null, why)) {
-                boolean _ = events.offer(new Event.End(why)); // The extra queue slot is reserved for this event.
+        void end(SessionEndedException cause) {
+            if (endCause.compareAndSet(null, cause)) {
+                boolean _ = events.offer(new Event.End(cause)); // The extra queue slot is reserved for this event.
             }
             wakeSender();
         }

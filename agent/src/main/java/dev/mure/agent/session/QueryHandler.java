@@ -21,36 +21,36 @@ public final class QueryHandler {
 
     private final ContainerRuntime runtime;
     private final TaskStreams streams;
-    private final UsageCollector meter;
+    private final UsageCollector usageCollector;
 
     public QueryHandler(ContainerRuntime runtime, TaskStreams streams, TaskRegistry tasks) {
         this.runtime = runtime;
         this.streams = streams;
-        this.meter = new UsageCollector(runtime, tasks::running);
+        this.usageCollector = new UsageCollector(runtime, tasks::runningContainers);
     }
 
     /** Handles a query. May block for as long as the query's timeout. */
-    AgentAnswer answer(AgentQuestion question) throws InterruptedException {
-        AgentAnswer.Builder answer = AgentAnswer.newBuilder().setId(question.getId());
+    AgentAnswer handle(AgentQuestion query) throws InterruptedException {
+        AgentAnswer.Builder response = AgentAnswer.newBuilder().setId(query.getId());
         // Use 90 % of the timeout, so that an error reaches the caller before it gives up.
-        Duration limit = Duration.ofSeconds(question.getPatience().getSeconds(), question.getPatience().getNanos())
+        Duration timeout = Duration.ofSeconds(query.getPatience().getSeconds(), query.getPatience().getNanos())
                 .dividedBy(10).multipliedBy(9);
         try {
-            return switch (question.getKindCase()) {
-                case LOOK_UP_IMAGE -> answer.setImageFound(lookUp(question.getLookUpImage(), limit)).build();
+            return switch (query.getKindCase()) {
+                case LOOK_UP_IMAGE -> response.setImageFound(lookUpImage(query.getLookUpImage(), timeout)).build();
                 case DESCRIBE_IMAGE -> {
-                    describe(question.getDescribeImage(), limit).ifPresent(answer::setImageDetails);
-                    yield answer.build();
+                    describeImage(query.getDescribeImage(), timeout).ifPresent(response::setImageDetails);
+                    yield response.build();
                 }
                 case OPEN_STREAM -> {
-                    streams.open(question.getOpenStream());
-                    yield answer.setStreamOpened(StreamOpened.getDefaultInstance()).build();
+                    streams.open(query.getOpenStream());
+                    yield response.setStreamOpened(StreamOpened.getDefaultInstance()).build();
                 }
-                case MEASURE_TASKS -> answer.setTasksMeasured(meter.measure(limit)).build();
-                case KIND_NOT_SET -> answer.setError("this agent is older than the question").build();
+                case MEASURE_TASKS -> response.setTasksMeasured(usageCollector.measure(timeout)).build();
+                case KIND_NOT_SET -> response.setError("this agent is older than the question").build();
             };
         } catch (ContainerRuntimeException e) {
-            return answer.setError(e.reason())
+            return response.setError(e.reason())
                     .setFailure(e.kind() == ContainerRuntimeException.Kind.IMAGE
                             ? FailureKind.FAILURE_KIND_IMAGE
                             : FailureKind.FAILURE_KIND_INFRASTRUCTURE)
@@ -58,17 +58,17 @@ public final class QueryHandler {
         }
     }
 
-    private Optional<ImageDetails> describe(DescribeImage wanted, Duration limit)
+    private Optional<ImageDetails> describeImage(DescribeImage request, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return runtime.describeImage(wanted.getImage(),
-                wanted.hasLogin() ? Optional.of(RegistryLogins.of(wanted.getLogin())) : Optional.empty(), limit);
+        return runtime.describeImage(request.getImage(),
+                request.hasLogin() ? Optional.of(RegistryLogins.of(request.getLogin())) : Optional.empty(), timeout);
     }
 
-    private ImageFound lookUp(LookUpImage wanted, Duration limit) throws ContainerRuntimeException, InterruptedException {
+    private ImageFound lookUpImage(LookUpImage request, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         return ImageFound.newBuilder()
-                .setDigest(runtime.lookUpImage(wanted.getImage(),
-                        wanted.hasLogin() ? Optional.of(RegistryLogins.of(wanted.getLogin())) : Optional.empty(),
-                        limit)
+                .setDigest(runtime.resolveDigest(request.getImage(),
+                        request.hasLogin() ? Optional.of(RegistryLogins.of(request.getLogin())) : Optional.empty(),
+                        timeout)
                         .orElse(""))
                 .build();
     }

@@ -49,12 +49,12 @@ public final class SessionClient {
     private static final Logger log = LoggerFactory.getLogger(SessionClient.class);
 
     /** Bounds each wait for a message, so that no thread blocks forever. Expiry has no effect. */
-    private static final Duration LISTEN_LIMIT = Duration.ofMinutes(1);
-    private static final Duration GOODBYE_LIMIT = Duration.ofSeconds(1);
+    private static final Duration RECEIVE_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration DEFAULT_HEARTBEAT = Duration.ofSeconds(1);
     private static final Duration MIN_HEARTBEAT = Duration.ofMillis(10);
     /** Per outage. Bounded because a reason that contains a time differs on every attempt. */
-    private static final int MOST_COMPLAINTS = 20;
+    private static final int MAX_LOGGED_FAILURES = 20;
 
     private final String nodeId;
     private final String nodeName;
@@ -68,14 +68,14 @@ public final class SessionClient {
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
     private final Random random;
-    private final Consumer<NodeStanding> standing;
-    private final Supplier<String> trouble;
+    private final Consumer<NodeStanding> onStanding;
+    private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
-    private final ManagerSelector roster;
+    private final ManagerSelector managerSelector;
 
     // Accessed only by the thread that calls run().
-    private int fruitless;
-    private final Set<String> complaints = new HashSet<>();
+    private int failedAttempts;
+    private final Set<String> loggedFailures = new HashSet<>();
 
     /**
      * Creates the client without connecting.
@@ -87,12 +87,12 @@ public final class SessionClient {
      * @param nodeProblem the reason why the node cannot run tasks; empty if it can
      * @param containers the standalone containers in attachable networks; empty while they are unknown
      */
-    public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description, List<String> join,
+    public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description, List<String> joinAddresses,
             ClusterFile cluster,
             TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
             RouteAssembler routes, Function<String, ManagedChannel> dial,
             SessionSettings settings,
-            Random random, Consumer<NodeStanding> standing, Supplier<String> trouble,
+            Random random, Consumer<NodeStanding> onStanding, Supplier<String> nodeProblem,
             Supplier<Optional<AttachedContainers>> containers) {
         this.nodeId = nodeId;
         this.nodeName = nodeName;
@@ -106,10 +106,10 @@ public final class SessionClient {
         this.dial = dial;
         this.settings = settings;
         this.random = random;
-        this.standing = standing;
-        this.trouble = trouble;
+        this.onStanding = onStanding;
+        this.nodeProblem = nodeProblem;
         this.containers = containers;
-        this.roster = new ManagerSelector(join, cluster.record().managers(), random);
+        this.managerSelector = new ManagerSelector(joinAddresses, cluster.record().managers(), random);
     }
 
     /**
@@ -119,28 +119,28 @@ public final class SessionClient {
      */
     public void run() throws WrongClusterException, InterruptedException {
         while (true) {
-            String manager = roster.next();
+            String manager = managerSelector.next();
             try {
-                takeOverContainers();
-                converse(manager);
+                adoptIfJoined();
+                runSession(manager);
             } catch (SessionEndedException e) {
-                if (e.isRefused()) {
+                if (e.isRejected()) {
                     throw new WrongClusterException(
                             "manager " + manager + " refuses this node: " + e.reason());
                 }
-                complain("manager " + manager + ": " + e.reason());
+                logFailure("manager " + manager + ": " + e.reason());
             } catch (ContainerRuntimeException e) {
-                fruitless++;
-                complain("the node can't take tasks yet: " + e.reason());
+                failedAttempts++;
+                logFailure("the node can't take tasks yet: " + e.reason());
             }
-            pause();
+            backOff();
         }
     }
 
-    private void takeOverContainers() throws ContainerRuntimeException, InterruptedException {
-        String known = cluster.record().clusterId();
-        if (!known.isEmpty()) {
-            adopt(known);
+    private void adoptIfJoined() throws ContainerRuntimeException, InterruptedException {
+        String stored = cluster.record().clusterId();
+        if (!stored.isEmpty()) {
+            adopt(stored);
         }
     }
 
@@ -152,7 +152,7 @@ public final class SessionClient {
         try {
             tasks.adopt(clusterId);
         } catch (ContainerRuntimeException e) {
-            if (trouble.get().isEmpty()) {
+            if (nodeProblem.get().isEmpty()) {
                 throw e;
             }
             log.debug("The containers of this node are not known yet", e);
@@ -160,65 +160,65 @@ public final class SessionClient {
     }
 
     /** Runs one session, from the hello message until it ends. */
-    private void converse(String manager)
+    private void runSession(String manager)
             throws SessionEndedException, WrongClusterException, ContainerRuntimeException, InterruptedException {
-        fruitless++;
+        failedAttempts++;
         ManagedChannel channel = dial.apply(manager);
         try (ManagerStream stream = ManagerStream.open(channel)) {
             Hello hello = hello();
-            stream.send(AgentMessage.newBuilder().setHello(hello).build(), settings.welcomeLimit());
+            stream.send(AgentMessage.newBuilder().setHello(hello).build(), settings.welcomeTimeout());
             Welcome welcome = awaitWelcome(stream);
-            join(manager, welcome.getClusterId());
+            joinCluster(manager, welcome.getClusterId());
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
-            roster.served(manager);
-            fruitless = 0;
-            complaints.clear();
+            managerSelector.onConnected(manager);
+            failedAttempts = 0;
+            loggedFailures.clear();
             try {
                 serve(channel, stream, heartbeatPeriod(welcome), hello.getDescription());
             } finally {
-                roster.lost(manager);
+                managerSelector.onDisconnected(manager);
             }
         } finally {
             // Shut down gracefully, so that the half-close reaches the manager.
-            if (!channel.shutdown().awaitTermination(GOODBYE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!channel.shutdown().awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 channel.shutdownNow();
             }
         }
     }
 
     private Hello hello() {
-        ClusterRecord known = cluster.record();
+        ClusterRecord stored = cluster.record();
         return Hello.newBuilder()
                 .setNodeId(nodeId)
                 .setNodeName(nodeName)
-                .setClusterId(known.clusterId())
-                .setClusterEpoch(known.epoch())
-                .setAppliedIndex(known.index())
+                .setClusterId(stored.clusterId())
+                .setClusterEpoch(stored.epoch())
+                .setAppliedIndex(stored.index())
                 .setDescription(description.get())
-                .addAllHeldTaskIds(tasks.heldTaskIds())
-                .setTrouble(trouble.get())
-                .addAllNeighbours(tasks.formerNodes().neighbours())
-                .addAllVolumes(tasks.formerNodes().volumes())
+                .addAllHeldTaskIds(tasks.taskIdsWithContainer())
+                .setTrouble(nodeProblem.get())
+                .addAllNeighbours(tasks.predecessors().neighbours())
+                .addAllVolumes(tasks.predecessors().volumes())
                 .build();
     }
 
     private Welcome awaitWelcome(ManagerStream stream) throws SessionEndedException, InterruptedException {
-        Optional<ManagerMessage> first = stream.receive(settings.welcomeLimit());
+        Optional<ManagerMessage> first = stream.receive(settings.welcomeTimeout());
         if (first.isEmpty() || !first.get().hasWelcome()) {
-            SessionEndedException why = new SessionEndedException(
-                    first.isEmpty() ? "no welcome within " + settings.welcomeLimit().toMillis() + " ms" : "no welcome");
-            stream.fail(why);
-            throw why;
+            SessionEndedException cause = new SessionEndedException(
+                    first.isEmpty() ? "no welcome within " + settings.welcomeTimeout().toMillis() + " ms" : "no welcome");
+            stream.fail(cause);
+            throw cause;
         }
         return first.get().getWelcome();
     }
 
     /** Persists the cluster id before any task runs, so that a restarted agent can identify its containers. */
-    private void join(String manager, String clusterId)
+    private void joinCluster(String manager, String clusterId)
             throws WrongClusterException, ContainerRuntimeException, InterruptedException {
-        String known = cluster.record().clusterId();
-        if (known.isEmpty()) {
-            cluster.update(record -> record.joined(clusterId));
+        String stored = cluster.record().clusterId();
+        if (stored.isEmpty()) {
+            cluster.update(record -> record.withClusterId(clusterId));
             try {
                 cluster.flush();
             } catch (ClosedByInterruptException e) {
@@ -227,33 +227,33 @@ public final class SessionClient {
                 throw new UncheckedIOException("can't remember the cluster", e);
             }
             log.info("Joined cluster {}", clusterId);
-        } else if (!known.equals(clusterId)) {
+        } else if (!stored.equals(clusterId)) {
             throw new WrongClusterException(
-                    "manager " + manager + " belongs to cluster " + clusterId + ", this node to cluster " + known);
+                    "manager " + manager + " belongs to cluster " + clusterId + ", this node to cluster " + stored);
         }
         adopt(clusterId);
     }
 
-    private void serve(ManagedChannel channel, ManagerStream stream, Duration heartbeat, NodeDescription told)
+    private void serve(ManagedChannel channel, ManagerStream stream, Duration heartbeat, NodeDescription sentDescription)
             throws SessionEndedException, InterruptedException {
-        outbox.restart();
-        Thread sender = Thread.ofVirtual().name("session-sender").start(() -> send(stream, heartbeat, told));
-        Thread probe = Thread.ofVirtual().name("session-probe").start(() -> probe(channel, stream));
-        ExecutorService answering =
+        outbox.reset();
+        Thread sender = Thread.ofVirtual().name("session-sender").start(() -> runSender(stream, heartbeat, sentDescription));
+        Thread probe = Thread.ofVirtual().name("session-probe").start(() -> runProbe(channel, stream));
+        ExecutorService executor =
                 Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("session-answer").factory());
         try {
             while (true) {
-                Optional<ManagerMessage> message = stream.receive(LISTEN_LIMIT);
+                Optional<ManagerMessage> message = stream.receive(RECEIVE_TIMEOUT);
                 if (message.isPresent() && message.get().hasQuestion()) {
-                    answering.execute(() -> answer(message.get().getQuestion(), stream));
+                    executor.execute(() -> respond(message.get().getQuestion(), stream));
                 } else if (message.isPresent() && message.get().hasRoutes()) {
-                    follow(message.get().getRoutes(), stream, answering);
+                    applyRoutes(message.get().getRoutes(), stream, executor);
                 } else if (message.isPresent()) {
-                    take(message.get());
+                    handle(message.get());
                 }
             }
         } finally {
-            answering.shutdownNow();
+            executor.shutdownNow();
             sender.interrupt();
             probe.interrupt();
             sender.join();
@@ -261,87 +261,87 @@ public final class SessionClient {
         }
     }
 
-    private void take(ManagerMessage message) throws SessionEndedException {
+    private void handle(ManagerMessage message) throws SessionEndedException {
         switch (message.getKindCase()) {
-            case ASSIGNMENTS -> take(message.getAssignments());
+            case ASSIGNMENTS -> handle(message.getAssignments());
             case STATUS_ACK -> outbox.acknowledge(message.getStatusAck().getSequence());
             case MANAGERS -> {
                 List<String> managers = message.getManagers().getGrpcAddressesList();
-                roster.learn(managers);
+                managerSelector.update(managers);
                 cluster.update(record -> record.withManagers(managers));
             }
-            case STANDING -> standing.accept(message.getStanding());
+            case STANDING -> onStanding.accept(message.getStanding());
             case WELCOME -> throw new SessionEndedException("a second welcome");
-            case SPARE_IMAGES -> images.spare(message.getSpareImages().getImagesList());
+            case SPARE_IMAGES -> images.onUnusedImages(message.getSpareImages().getImagesList());
             case QUESTION, ROUTES, KIND_NOT_SET -> log.debug("A message of a later version");
         }
     }
 
-    private void take(Assignments assignments) throws SessionEndedException {
-        ClusterRecord known = cluster.record();
+    private void handle(Assignments assignments) throws SessionEndedException {
+        ClusterRecord stored = cluster.record();
         long epoch = assignments.getClusterEpoch();
         long index = assignments.getAppliedIndex();
-        if (epoch < known.epoch() || (epoch == known.epoch() && index < known.index())) {
+        if (epoch < stored.epoch() || (epoch == stored.epoch() && index < stored.index())) {
             throw new SessionEndedException(
                     "assignments of index " + epoch + "/" + index + " are older than those we have, "
-                            + known.epoch() + "/" + known.index());
+                            + stored.epoch() + "/" + stored.index());
         }
         tasks.apply(assignments);
-        cluster.update(record -> record.served(epoch, index));
+        cluster.update(record -> record.withAppliedIndex(epoch, index));
     }
 
-    private void answer(AgentQuestion question, ManagerStream stream) {
+    private void respond(AgentQuestion query, ManagerStream stream) {
         try {
-            answer(AgentMessage.newBuilder().setAnswer(answers.answer(question)).build(), stream);
+            respond(AgentMessage.newBuilder().setAnswer(answers.handle(query)).build(), stream);
         } catch (InterruptedException e) {
             log.debug("Nobody waits for the answer any more");
         }
     }
 
-    private void answer(AgentMessage answer, ManagerStream stream) {
+    private void respond(AgentMessage response, ManagerStream stream) {
         try {
-            stream.send(answer, settings.ackLimit());
+            stream.send(response, settings.ackTimeout());
         } catch (SessionEndedException | InterruptedException e) {
             log.debug("Nobody waits for the answer any more");
         }
     }
 
     /** Applies the routes and acknowledges them. A task's stop may be held until this acknowledgement. */
-    private void follow(Routes changed, ManagerStream stream, Executor answering) {
-        AgentMessage confirmation = AgentMessage.newBuilder()
+    private void applyRoutes(Routes changed, ManagerStream stream, Executor executor) {
+        AgentMessage ack = AgentMessage.newBuilder()
                 .setRoutesTaken(RoutesTaken.newBuilder().setIndex(changed.getIndex()))
                 .build();
-        routes.take(changed).ifPresent(taken -> {
-            var _ = taken.thenRunAsync(() -> answer(confirmation, stream), answering);
+        routes.accept(changed).ifPresent(applied -> {
+            var _ = applied.thenRunAsync(() -> respond(ack, stream), executor);
         });
     }
 
     // --- Sender thread
 
-    private void send(ManagerStream stream, Duration heartbeat, NodeDescription told) {
+    private void runSender(ManagerStream stream, Duration heartbeat, NodeDescription sentDescription) {
         Optional<AttachedContainers> sent = Optional.empty();
         try {
             while (true) {
-                Optional<StatusReport> report = outbox.await(heartbeat);
+                Optional<StatusReport> report = outbox.awaitReport(heartbeat);
                 if (report.isPresent()) {
-                    stream.send(AgentMessage.newBuilder().setStatuses(report.get()).build(), settings.ackLimit());
+                    stream.send(AgentMessage.newBuilder().setStatuses(report.get()).build(), settings.ackTimeout());
                 }
                 Optional<AttachedContainers> attached = containers.get();
                 boolean changed = !attached.equals(sent);
                 if (report.isEmpty() || changed) {
-                    Heartbeat.Builder beat =
-                            Heartbeat.newBuilder().setTrouble(trouble.get()).addAllSpareImages(images.asking());
-                    attached.filter(_ -> changed).ifPresent(beat::setContainers);
+                    Heartbeat.Builder heartbeatMessage =
+                            Heartbeat.newBuilder().setTrouble(nodeProblem.get()).addAllSpareImages(images.takeCandidates());
+                    attached.filter(_ -> changed).ifPresent(heartbeatMessage::setContainers);
                     sent = attached;
-                    stream.send(AgentMessage.newBuilder().setHeartbeat(beat).build(), settings.ackLimit());
+                    stream.send(AgentMessage.newBuilder().setHeartbeat(heartbeatMessage).build(), settings.ackTimeout());
                 }
-                if (!description.get().equals(told) || (!tasks.isAdopted() && trouble.get().isEmpty())) {
+                if (!description.get().equals(sentDescription) || (!tasks.isAdopted() && nodeProblem.get().isEmpty())) {
                     throw new SessionEndedException(
                             "the container engine or the node's address has changed: a new session says so");
                 }
-                if (outbox.unacknowledgedFor().compareTo(settings.ackLimit()) > 0) {
+                if (outbox.unacknowledgedFor().compareTo(settings.ackTimeout()) > 0) {
                     throw new SessionEndedException(
-                            "no acknowledgement of statuses within " + settings.ackLimit().toMillis() + " ms");
+                            "no acknowledgement of statuses within " + settings.ackTimeout().toMillis() + " ms");
                 }
             }
         } catch (SessionEndedException e) {
@@ -353,14 +353,14 @@ public final class SessionClient {
 
     // --- Probe thread
 
-    private void probe(ManagedChannel channel, ManagerStream stream) {
+    private void runProbe(ManagedChannel channel, ManagerStream stream) {
         try {
             while (true) {
-                Thread.sleep(settings.probePeriod());
-                boolean answers = ManagerProbe.answers(channel, settings.probeLimit());
+                Thread.sleep(settings.probeInterval());
+                boolean answers = ManagerProbe.isResponsive(channel, settings.probeTimeout());
                 if (!answers && !Thread.currentThread().isInterrupted()) {
                     stream.fail(new SessionEndedException(
-                            "the manager does not answer within " + settings.probeLimit().toMillis() + " ms"));
+                            "the manager does not answer within " + settings.probeTimeout().toMillis() + " ms"));
                     return;
                 }
             }
@@ -379,20 +379,20 @@ public final class SessionClient {
     }
 
     /** Sleeps with jitter, so that the agents of a failed manager do not all reconnect at the same time. */
-    private void pause() throws InterruptedException {
-        long longest = settings.longestPause(fruitless, roster.size()).toNanos();
-        Thread.sleep(Duration.ofNanos(longest / 2 + random.nextLong(longest / 2 + 1)));
+    private void backOff() throws InterruptedException {
+        long maxNanos = settings.maxRetryDelay(failedAttempts, managerSelector.size()).toNanos();
+        Thread.sleep(Duration.ofNanos(maxNanos / 2 + random.nextLong(maxNanos / 2 + 1)));
     }
 
     /**
      * Logs each distinct reason once per outage: the first one is often not the root cause, which only another manager
      * reports.
      */
-    private void complain(String what) {
-        if (complaints.size() < MOST_COMPLAINTS && complaints.add(what)) {
-            log.warn("No session, trying on: {}", what);
+    private void logFailure(String reason) {
+        if (loggedFailures.size() < MAX_LOGGED_FAILURES && loggedFailures.add(reason)) {
+            log.warn("No session, trying on: {}", reason);
         } else {
-            log.debug("No session: {}", what);
+            log.debug("No session: {}", reason);
         }
     }
 }

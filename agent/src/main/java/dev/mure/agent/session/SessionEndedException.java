@@ -12,19 +12,19 @@ final class SessionEndedException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    private final boolean refused;
+    private final boolean rejected;
     private final String reason;
 
     SessionEndedException(String reason) {
         super(reason);
         this.reason = reason;
-        this.refused = false;
+        this.rejected = false;
     }
 
     SessionEndedException(Status status) {
         super(status.toString(), status.getCause());
         this.reason = describe(status);
-        this.refused = status.getCode() == Status.Code.FAILED_PRECONDITION
+        this.rejected = status.getCode() == Status.Code.FAILED_PRECONDITION
                 || status.getCode() == Status.Code.PERMISSION_DENIED;
     }
 
@@ -33,15 +33,15 @@ final class SessionEndedException extends Exception {
     }
 
     /** Returns true if the manager has permanently rejected this agent. */
-    boolean isRefused() {
-        return refused;
+    boolean isRejected() {
+        return rejected;
     }
 
     private static String describe(Status status) {
         Throwable cause = status.getCause();
-        Optional<String> distrust = TrustFailureReason.in(cause);
-        if (distrust.isPresent()) {
-            return distrust.get();
+        Optional<String> trustFailure = TrustFailureReason.find(cause);
+        if (trustFailure.isPresent()) {
+            return trustFailure.get();
         }
         // Keep only the first line: the details that gRPC appends are of no use to a user.
         String detail = Optional.ofNullable(status.getDescription())

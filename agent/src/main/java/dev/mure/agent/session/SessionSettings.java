@@ -16,8 +16,8 @@ import java.time.Duration;
  * @param linger the time for which a non-urgent status is held back; see {@link StatusOutbox}. Longer than a container
  *     takes to start, because otherwise the RUNNING report would have to wait behind an in-flight STARTING report
  */
-public record SessionSettings(Duration retryMin, Duration longestRound, Duration welcomeLimit, Duration probePeriod,
-        Duration probeLimit, Duration ackLimit, Duration linger) {
+public record SessionSettings(Duration minRetryDelay, Duration maxRoundDelay, Duration welcomeTimeout, Duration probeInterval,
+        Duration probeTimeout, Duration ackTimeout, Duration linger) {
 
     public static SessionSettings defaults() {
         return new SessionSettings(Duration.ofMillis(50), Duration.ofSeconds(2), Duration.ofSeconds(5),
@@ -30,9 +30,9 @@ public record SessionSettings(Duration retryMin, Duration longestRound, Duration
      * @param failedAttempts the number of attempts since the last session
      * @param managers the number of managers to try
      */
-    Duration longestPause(int fruitless, int managers) {
-        int rounds = fruitless / managers;
+    Duration maxRetryDelay(int failedAttempts, int managers) {
+        int rounds = failedAttempts / managers;
         return Duration.ofNanos(
-                Math.min(retryMin.toNanos() << Math.min(rounds, 20), longestRound.toNanos() / managers));
+                Math.min(minRetryDelay.toNanos() << Math.min(rounds, 20), maxRoundDelay.toNanos() / managers));
     }
 }

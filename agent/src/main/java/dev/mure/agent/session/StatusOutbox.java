@@ -45,17 +45,17 @@ public final class StatusOutbox implements StatusSink {
     }
 
     @Override
-    public void report(String taskId, TaskStatus status, ReportPriority urgency) {
+    public void report(String taskId, TaskStatus status, ReportPriority priority) {
         lock.lock();
         try {
-            Entry waiting = entries.get(taskId);
+            Entry pending = entries.get(taskId);
             // Task states only advance, so the newest status is the most advanced. A terminal state is never
             // overwritten by an earlier one.
-            if (waiting == null || waiting.status().getState().getNumber() <= status.getState().getNumber()) {
-                long due = System.nanoTime() + (urgency == ReportPriority.AT_ONCE ? 0 : lingerNanos);
-                entries.put(taskId, new Entry(status, waiting == null || isOnItsWay(taskId, waiting)
+            if (pending == null || pending.status().getState().getNumber() <= status.getState().getNumber()) {
+                long due = System.nanoTime() + (priority == ReportPriority.IMMEDIATE ? 0 : lingerNanos);
+                entries.put(taskId, new Entry(status, pending == null || isInFlight(taskId, pending)
                         ? due
-                        : Math.min(due, waiting.dueNanos())));
+                        : Math.min(due, pending.dueNanos())));
                 changed.signalAll();
             }
         } finally {
@@ -75,7 +75,7 @@ public final class StatusOutbox implements StatusSink {
     }
 
     /** Resets the outbox for a new stream, so that the report in flight on the old stream is resent. */
-    void restart() {
+    void reset() {
         lock.lock();
         try {
             lastSequence = 0;
@@ -90,21 +90,21 @@ public final class StatusOutbox implements StatusSink {
      * Waits at most {@code timeout} until a report is due and none is in flight. The returned report counts as in
      * flight.
      */
-    Optional<StatusReport> await(Duration limit) throws InterruptedException {
-        long deadline = System.nanoTime() + limit.toNanos();
+    Optional<StatusReport> awaitReport(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         lock.lock();
         try {
             while (true) {
                 long now = System.nanoTime();
-                long due = inFlight.isPresent() ? Long.MAX_VALUE : earliestDue(now);
+                long due = inFlight.isPresent() ? Long.MAX_VALUE : nanosUntilDue(now);
                 if (due <= 0) {
-                    return Optional.of(send(now));
+                    return Optional.of(buildReport(now));
                 }
-                long left = deadline - now;
-                if (left <= 0) {
+                long remainingNanos = deadline - now;
+                if (remainingNanos <= 0) {
                     return Optional.empty();
                 }
-                boolean _ = changed.await(Math.min(left, due), TimeUnit.NANOSECONDS);
+                boolean _ = changed.await(Math.min(remainingNanos, due), TimeUnit.NANOSECONDS);
             }
         } finally {
             lock.unlock();
@@ -132,25 +132,25 @@ public final class StatusOutbox implements StatusSink {
     Duration unacknowledgedFor() {
         lock.lock();
         try {
-            return inFlight.map(sent -> Duration.ofNanos(System.nanoTime() - sent.sinceNanos())).orElse(Duration.ZERO);
+            return inFlight.map(sent -> Duration.ofNanos(System.nanoTime() - sent.sentAtNanos())).orElse(Duration.ZERO);
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean isOnItsWay(String taskId, Entry entry) {
+    private boolean isInFlight(String taskId, Entry entry) {
         return inFlight.filter(sent -> entry.equals(sent.sent().get(taskId))).isPresent();
     }
 
     /** Returns the nanoseconds until the next report is due; 0 or less if it is due now. */
-    private long earliestDue(long now) {
+    private long nanosUntilDue(long now) {
         if (!volumes.isEmpty()) {
             return 0;
         }
         return entries.values().stream().mapToLong(entry -> entry.dueNanos() - now).min().orElse(Long.MAX_VALUE);
     }
 
-    private StatusReport send(long now) {
+    private StatusReport buildReport(long now) {
         lastSequence++;
         StatusReport.Builder report = StatusReport.newBuilder().setSequence(lastSequence);
         Map<String, Entry> sent = new LinkedHashMap<>();
@@ -169,6 +169,6 @@ public final class StatusOutbox implements StatusSink {
 
     private record Entry(TaskStatus status, long dueNanos) {}
 
-    private record InFlight(long sequence, long sinceNanos, Map<String, Entry> sent,
+    private record InFlight(long sequence, long sentAtNanos, Map<String, Entry> sent,
             Map<String, VolumeDeletion> volumes) {}
 }

@@ -25,71 +25,71 @@ import java.util.function.Supplier;
 final class UsageCollector {
 
     /** CPU time has a resolution of 10 ms. */
-    private static final Duration SHORTEST = Duration.ofMillis(500);
+    private static final Duration MIN_SAMPLE_INTERVAL = Duration.ofMillis(500);
     /** An average over a longer time does not reflect the current load. */
-    private static final Duration LONGEST = Duration.ofMinutes(2);
+    private static final Duration MAX_SAMPLE_INTERVAL = Duration.ofMinutes(2);
     /** All managers get the same cached result for this long. */
-    private static final Duration SHARED = Duration.ofSeconds(1);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(1);
     private static final double NANOS_PER_CORE = 1e9;
 
-    /** Reads the usage counters; see {@link ContainerRuntime#measure}. */
+    /** Reads the usage counters; see {@link ContainerRuntime#sampleUsage}. */
     interface Counters {
-        UsageSample read(List<ContainerRef> containers, Duration limit) throws InterruptedException;
+        UsageSample read(List<ContainerRef> containers, Duration timeout) throws InterruptedException;
     }
 
-    interface Pause {
-        void of(Duration time) throws InterruptedException;
+    interface Sleeper {
+        void sleep(Duration duration) throws InterruptedException;
     }
 
     private final Counters counters;
     private final Supplier<List<ContainerRef>> running;
     private final LongSupplier nanoTime;
-    private final Pause pause;
+    private final Sleeper sleeper;
     private final ReentrantLock lock = new ReentrantLock();
     // Guarded by lock.
-    private final Map<ContainerRef, Reading> before = new HashMap<>();
-    private TasksMeasured last = TasksMeasured.getDefaultInstance();
-    private Deadline shared;
+    private final Map<ContainerRef, Reading> previousReadings = new HashMap<>();
+    private TasksMeasured cached = TasksMeasured.getDefaultInstance();
+    private Deadline cacheExpiry;
 
     /** Creates a collector for the containers that are running at the time of each query. */
     UsageCollector(ContainerRuntime runtime, Supplier<List<ContainerRef>> running) {
-        this(runtime::measure, running, System::nanoTime, Thread::sleep);
+        this(runtime::sampleUsage, running, System::nanoTime, Thread::sleep);
     }
 
-    UsageCollector(Counters counters, Supplier<List<ContainerRef>> running, LongSupplier nanoTime, Pause pause) {
+    UsageCollector(Counters counters, Supplier<List<ContainerRef>> running, LongSupplier nanoTime, Sleeper sleeper) {
         this.counters = counters;
         this.running = running;
         this.nanoTime = nanoTime;
-        this.pause = pause;
-        shared = Deadline.in(Duration.ZERO, nanoTime);
+        this.sleeper = sleeper;
+        cacheExpiry = Deadline.after(Duration.ZERO, nanoTime);
     }
 
     /** Returns the usage that can be measured within the timeout. */
-    TasksMeasured measure(Duration limit) throws InterruptedException {
-        Deadline end = Deadline.in(limit, nanoTime);
-        if (!lock.tryLock(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+    TasksMeasured measure(Duration timeout) throws InterruptedException {
+        Deadline deadline = Deadline.after(timeout, nanoTime);
+        if (!lock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
             return TasksMeasured.newBuilder().setTrouble("its agent still measures for somebody else").build();
         }
         try {
-            if (shared.isOver()) {
-                last = anew(end);
-                shared = Deadline.in(SHARED, nanoTime);
+            if (cacheExpiry.isExpired()) {
+                cached = measureUncached(deadline);
+                cacheExpiry = Deadline.after(CACHE_TTL, nanoTime);
             }
-            return last;
+            return cached;
         } finally {
             lock.unlock();
         }
     }
 
-    private TasksMeasured anew(Deadline end) throws InterruptedException {
+    private TasksMeasured measureUncached(Deadline deadline) throws InterruptedException {
         List<ContainerRef> containers = running.get();
-        before.keySet().retainAll(Set.copyOf(containers));
+        previousReadings.keySet().retainAll(Set.copyOf(containers));
         TasksMeasured.Builder measured = TasksMeasured.newBuilder();
-        List<ContainerRef> firstSeen = read(containers, end, measured);
+        List<ContainerRef> firstSeen = read(containers, deadline, measured);
         if (!firstSeen.isEmpty()) {
-            if (end.left().compareTo(SHORTEST) > 0) {
-                pause.of(SHORTEST);
-                var _ = read(firstSeen, end, measured);
+            if (deadline.remaining().compareTo(MIN_SAMPLE_INTERVAL) > 0) {
+                sleeper.sleep(MIN_SAMPLE_INTERVAL);
+                var _ = read(firstSeen, deadline, measured);
             } else if (measured.getTrouble().isEmpty()) {
                 measured.setTrouble("there was no time to measure twice: ask again");
             }
@@ -101,17 +101,17 @@ final class UsageCollector {
      * Reads the counters and adds a measurement for each container that has a usable earlier reading. Returns the other
      * containers.
      */
-    private List<ContainerRef> read(List<ContainerRef> containers, Deadline end, TasksMeasured.Builder measured)
+    private List<ContainerRef> read(List<ContainerRef> containers, Deadline deadline, TasksMeasured.Builder measured)
             throws InterruptedException {
-        UsageSample readings = counters.read(containers, end.left());
-        if (!readings.trouble().isEmpty()) {
-            measured.setTrouble(readings.trouble());
+        UsageSample sample = counters.read(containers, deadline.remaining());
+        if (!sample.problem().isEmpty()) {
+            measured.setTrouble(sample.problem());
         }
         List<ContainerRef> firstSeen = new ArrayList<>();
-        readings.found().forEach((container, now) -> {
-            Reading earlier = before.put(container, now);
-            if (earlier != null && areComparable(earlier, now)) {
-                measured.addTasks(between(container, earlier, now));
+        sample.readings().forEach((container, current) -> {
+            Reading previous = previousReadings.put(container, current);
+            if (previous != null && areComparable(previous, current)) {
+                measured.addTasks(toMeasure(container, previous, current));
             } else {
                 firstSeen.add(container);
             }
@@ -120,19 +120,19 @@ final class UsageCollector {
     }
 
     /** The engine's clock may have been adjusted between the readings. */
-    private static boolean areComparable(Reading earlier, Reading now) {
-        Duration apart = now.at().minus(earlier.at());
-        return apart.isPositive() && apart.compareTo(LONGEST) <= 0;
+    private static boolean areComparable(Reading previous, Reading current) {
+        Duration interval = current.at().minus(previous.at());
+        return interval.isPositive() && interval.compareTo(MAX_SAMPLE_INTERVAL) <= 0;
     }
 
-    private static TaskMeasure between(ContainerRef container, Reading earlier, Reading now) {
+    private static TaskMeasure toMeasure(ContainerRef container, Reading previous, Reading current) {
         // The total can decrease: when a plain process exits as an orphan, its CPU time no longer counts for the task.
-        long spent = Math.max(0, now.cpuTime().minus(earlier.cpuTime()).toNanos());
+        long cpuNanos = Math.max(0, current.cpuTime().minus(previous.cpuTime()).toNanos());
         return TaskMeasure.newBuilder()
                 .setTaskId(container.taskId())
-                .setMemoryBytes(now.memoryBytes())
-                .setNanoCpus(Math.round(spent * NANOS_PER_CORE / now.at().minus(earlier.at()).toNanos()))
-                .setCpuNanos(now.cpuTime().toNanos())
+                .setMemoryBytes(current.memoryBytes())
+                .setNanoCpus(Math.round(cpuNanos * NANOS_PER_CORE / current.at().minus(previous.at()).toNanos()))
+                .setCpuNanos(current.cpuTime().toNanos())
                 .build();
     }
 }

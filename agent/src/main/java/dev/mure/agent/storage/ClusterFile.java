@@ -60,10 +60,10 @@ public final class ClusterFile implements AutoCloseable {
     public void flush() throws IOException {
         writeLock.lock();
         try {
-            ClusterRecord newest = record.get();
-            if (!newest.equals(written)) {
-                DurableFile.replace(file, format(newest));
-                written = newest;
+            ClusterRecord latest = record.get();
+            if (!latest.equals(written)) {
+                DurableFile.replace(file, format(latest));
+                written = latest;
             }
         } finally {
             writeLock.unlock();
@@ -99,7 +99,7 @@ public final class ClusterFile implements AutoCloseable {
         return "cluster=" + record.clusterId() + "\nepoch=" + record.epoch() + "\nindex=" + record.index()
                 + "\nmanagers="
                 + String.join(",", record.managers()) + "\n"
-                + record.settledNode().map(node -> "settled=" + node + "\n").orElse("");
+                + record.cleanedUpNode().map(node -> "settled=" + node + "\n").orElse("");
     }
 
     private static ClusterRecord read(Path file) throws IOException {

@@ -14,7 +14,7 @@ import java.util.Optional;
  *     empty in files written by older agents, which did not check for them
  */
 public record ClusterRecord(String clusterId, long epoch, long index, List<String> managers,
-        Optional<String> settledNode) {
+        Optional<String> cleanedUpNode) {
 
     public static final ClusterRecord NONE = new ClusterRecord("", 0, 0, List.of(), Optional.of(""));
 
@@ -22,24 +22,24 @@ public record ClusterRecord(String clusterId, long epoch, long index, List<Strin
         managers = List.copyOf(managers);
     }
 
-    public ClusterRecord joined(String cluster) {
-        return new ClusterRecord(cluster, epoch, index, managers, settledNode);
+    public ClusterRecord withClusterId(String cluster) {
+        return new ClusterRecord(cluster, epoch, index, managers, cleanedUpNode);
     }
 
-    public ClusterRecord served(long newEpoch, long newIndex) {
-        return new ClusterRecord(clusterId, newEpoch, newIndex, managers, settledNode);
+    public ClusterRecord withAppliedIndex(long newEpoch, long newIndex) {
+        return new ClusterRecord(clusterId, newEpoch, newIndex, managers, cleanedUpNode);
     }
 
     public ClusterRecord withManagers(List<String> newManagers) {
-        return new ClusterRecord(clusterId, epoch, index, newManagers, settledNode);
+        return new ClusterRecord(clusterId, epoch, index, newManagers, cleanedUpNode);
     }
 
-    public ClusterRecord settled(String nodeId) {
+    public ClusterRecord withCleanedUpNode(String nodeId) {
         return new ClusterRecord(clusterId, epoch, index, managers, Optional.of(nodeId));
     }
 
     /** Returns true if the node does not need to check this host for containers of predecessor nodes. */
-    public boolean isSettled(String nodeId) {
-        return settledNode.isEmpty() || settledNode.get().equals(nodeId);
+    public boolean isCleanedUp(String nodeId) {
+        return cleanedUpNode.isEmpty() || cleanedUpNode.get().equals(nodeId);
     }
 }

@@ -13,13 +13,13 @@ import java.time.Duration;
 /** A TCP connection to a port of a task, with half-close in each direction. One thread reads while another writes. */
 final class PortConnection implements AutoCloseable {
 
-    private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
-    private static final int PART_BYTES = 1 << 15;
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final int CHUNK_BYTES = 1 << 15;
 
     private final Socket socket;
     private final InputStream in;
     private final OutputStream out;
-    private final byte[] part = new byte[PART_BYTES];
+    private final byte[] chunk = new byte[CHUNK_BYTES];
 
     private PortConnection(Socket socket) throws IOException {
         this.socket = socket;
@@ -30,7 +30,7 @@ final class PortConnection implements AutoCloseable {
     static PortConnection open(InetSocketAddress address) throws IOException {
         Socket socket = new Socket();
         try {
-            socket.connect(address, (int) CONNECT_LIMIT.toMillis());
+            socket.connect(address, (int) CONNECT_TIMEOUT.toMillis());
             return new PortConnection(socket);
         } catch (IOException e) {
             socket.close();
@@ -40,10 +40,10 @@ final class PortConnection implements AutoCloseable {
 
     /** Returns the next chunk from the task, or an end marker at the end of the stream. */
     TaskOutput read() throws IOException {
-        int count = in.read(part);
+        int count = in.read(chunk);
         return count < 0
                 ? TaskOutput.newBuilder().setEnd(true).build()
-                : TaskOutput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build();
+                : TaskOutput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build();
     }
 
     void write(TaskInput input) throws IOException {

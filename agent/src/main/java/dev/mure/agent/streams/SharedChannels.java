@@ -11,41 +11,41 @@ import java.util.function.Function;
  */
 final class SharedChannels {
 
-    private static final class Shared {
+    private static final class Entry {
         private final ManagedChannel channel;
-        private int users;
+        private int references;
 
-        Shared(ManagedChannel channel) {
+        Entry(ManagedChannel channel) {
             this.channel = channel;
         }
     }
 
     private final Function<String, ManagedChannel> dial;
-    private final Map<String, Shared> open = new HashMap<>();
+    private final Map<String, Entry> channels = new HashMap<>();
 
     SharedChannels(Function<String, ManagedChannel> dial) {
         this.dial = dial;
     }
 
     /** A reference to a channel, released by closing the lease. */
-    record Lease(ManagedChannel channel, Runnable end) implements AutoCloseable {
+    record Lease(ManagedChannel channel, Runnable onClose) implements AutoCloseable {
         @Override
         public void close() {
-            end.run();
+            onClose.run();
         }
     }
 
     synchronized Lease lease(String manager) {
-        Shared shared = open.computeIfAbsent(manager, _ -> new Shared(dial.apply(manager)));
-        shared.users++;
-        return new Lease(shared.channel, () -> release(manager, shared));
+        Entry entry = channels.computeIfAbsent(manager, _ -> new Entry(dial.apply(manager)));
+        entry.references++;
+        return new Lease(entry.channel, () -> release(manager, entry));
     }
 
-    private synchronized void release(String manager, Shared shared) {
-        shared.users--;
-        if (shared.users == 0) {
-            open.remove(manager);
-            shared.channel.shutdown();
+    private synchronized void release(String manager, Entry entry) {
+        entry.references--;
+        if (entry.references == 0) {
+            channels.remove(manager);
+            entry.channel.shutdown();
         }
     }
 }

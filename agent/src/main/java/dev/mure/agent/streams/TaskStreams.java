@@ -39,15 +39,15 @@ public final class TaskStreams implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TaskStreams.class);
     /** The maximum input that one stream buffers until its task reads it. By default the window grows to 8 MB. */
-    public static final int UNREAD_BYTES = 64 << 10;
+    public static final int FLOW_CONTROL_WINDOW_BYTES = 64 << 10;
     /** Each stream uses two threads and some buffers. */
-    private static final int MOST = 1_000;
+    private static final int MAX_STREAMS = 1_000;
 
     private final ContainerRuntime runtime;
     private final Supplier<NodeScope> scope;
     private final SharedChannels channels;
-    private final Semaphore places = new Semaphore(MOST);
-    private final ExecutorService threads =
+    private final Semaphore permits = new Semaphore(MAX_STREAMS);
+    private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("task-stream-", 0).factory());
 
     /**
@@ -63,8 +63,8 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Kills the exec commands that an earlier agent of this node left behind when it was killed. */
-    public void endLeftovers() throws InterruptedException {
-        CommandProcesses.ofNode(scope.get().nodeId()).end();
+    public void killLeftovers() throws InterruptedException {
+        CommandProcesses.ofNode(scope.get().nodeId()).terminate();
     }
 
     /**
@@ -72,63 +72,63 @@ public final class TaskStreams implements AutoCloseable {
      *
      * @throws ContainerRuntimeException if the task cannot provide the requested stream
      */
-    public void open(OpenStream wanted) throws ContainerRuntimeException, InterruptedException {
-        ExistingContainer held = runtime.find(scope.get(), wanted.getTaskId())
+    public void open(OpenStream request) throws ContainerRuntimeException, InterruptedException {
+        ExistingContainer existing = runtime.find(scope.get(), request.getTaskId())
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
-                        "task " + wanted.getTaskId() + " has no container"));
-        if (!places.tryAcquire()) {
+                        "task " + request.getTaskId() + " has no container"));
+        if (!permits.tryAcquire()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "this node has " + MOST + " open streams: end some");
+                    "this node has " + MAX_STREAMS + " open streams: end some");
         }
-        boolean begun = false;
+        boolean started = false;
         try {
-            Work work = work(held.container(), wanted);
-            threads.execute(() -> {
+            StreamHandler handler = createHandler(existing.container(), request);
+            executor.execute(() -> {
                 try {
-                    serve(wanted, work);
+                    serve(request, handler);
                 } finally {
-                    places.release();
+                    permits.release();
                 }
             });
-            begun = true;
+            started = true;
         } finally {
-            if (!begun) {
-                places.release();
+            if (!started) {
+                permits.release();
             }
         }
     }
 
     /** Serves one stream while its call is open. */
-    private interface Work {
+    private interface StreamHandler {
         void run(BlockingClientCall<AgentStreamMessage, TaskInput> call)
                 throws IOException, ContainerRuntimeException, StatusException, InterruptedException;
     }
 
-    private Work work(ContainerRef container, OpenStream wanted) throws ContainerRuntimeException, InterruptedException {
-        return switch (wanted.getKindCase()) {
-            case LOG -> readLog(container, wanted.getLog());
-            case COMMAND -> run(container, wanted.getStreamId(), wanted.getCommand());
-            case PORT -> connect(container, wanted.getPort());
+    private StreamHandler createHandler(ContainerRef container, OpenStream request) throws ContainerRuntimeException, InterruptedException {
+        return switch (request.getKindCase()) {
+            case LOG -> readLog(container, request.getLog());
+            case COMMAND -> run(container, request.getStreamId(), request.getCommand());
+            case PORT -> connect(container, request.getPort());
             case KIND_NOT_SET ->
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                             "this agent is older than the request");
         };
     }
 
-    private void serve(OpenStream wanted, Work work) {
-        try (SharedChannels.Lease lease = channels.lease(wanted.getManagerAddress())) {
-            serve(wanted, work, DispatchGrpc.newBlockingV2Stub(lease.channel()).serveStream());
+    private void serve(OpenStream request, StreamHandler handler) {
+        try (SharedChannels.Lease lease = channels.lease(request.getManagerAddress())) {
+            serve(request, handler, DispatchGrpc.newBlockingV2Stub(lease.channel()).serveStream());
         }
     }
 
-    private static void serve(OpenStream wanted, Work work,
+    private static void serve(OpenStream request, StreamHandler handler,
             BlockingClientCall<AgentStreamMessage, TaskInput> call) {
         try {
-            call.write(AgentStreamMessage.newBuilder().setStreamId(wanted.getStreamId()).build());
+            call.write(AgentStreamMessage.newBuilder().setStreamId(request.getStreamId()).build());
             try {
-                work.run(call);
+                handler.run(call);
             } catch (ContainerRuntimeException | IOException e) {
-                sendTrouble(call, e);
+                sendError(call, e);
             }
             call.halfClose();
             // Wait until the manager has received everything and closes the call.
@@ -136,13 +136,13 @@ public final class TaskStreams implements AutoCloseable {
                 log.debug("The manager said more than was asked for");
             }
         } catch (StatusException e) {
-            log.debug("Nobody needs the stream of task {} any more", wanted.getTaskId(), e);
+            log.debug("Nobody needs the stream of task {} any more", request.getTaskId(), e);
         } catch (InterruptedException e) {
             call.cancel("the agent ends", e);
         }
     }
 
-    private Work readLog(ContainerRef container, LogPart part) {
+    private StreamHandler readLog(ContainerRef container, LogPart part) {
         return call -> runtime.access().readLog(container, part, lines -> {
             try {
                 send(call, TaskOutput.newBuilder().setLog(lines).build());
@@ -152,9 +152,9 @@ public final class TaskStreams implements AutoCloseable {
         });
     }
 
-    private static void sendTrouble(BlockingClientCall<AgentStreamMessage, TaskInput> call, Exception why)
+    private static void sendError(BlockingClientCall<AgentStreamMessage, TaskInput> call, Exception cause)
             throws StatusException, InterruptedException {
-        send(call, TaskOutput.newBuilder().setTrouble(String.valueOf(why.getMessage())).build());
+        send(call, TaskOutput.newBuilder().setTrouble(String.valueOf(cause.getMessage())).build());
     }
 
     private static void send(BlockingClientCall<AgentStreamMessage, TaskInput> call, TaskOutput output)
@@ -165,13 +165,13 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Starts the command before the manager is called, so that a failure to start is returned immediately. */
-    private Work run(ContainerRef container, String id, TaskCommand wanted)
+    private StreamHandler run(ContainerRef container, String id, TaskCommand request)
             throws ContainerRuntimeException, InterruptedException {
         CommandProcesses processes = CommandProcesses.of(scope.get().nodeId(), id);
         RunningCommand command =
-                runtime.access().run(container, wanted.toBuilder().addEnv(processes.variable()).build());
+                runtime.access().exec(container, request.toBuilder().addEnv(processes.variable()).build());
         return call -> {
-            Thread output = Thread.ofVirtual().name("exec-output-" + id).start(() -> passOutput(command, call));
+            Thread output = Thread.ofVirtual().name("exec-output-" + id).start(() -> forwardCommandOutput(command, call));
             try (command) {
                 for (Optional<TaskInput> input = Optional.ofNullable(call.read()); input.isPresent(); input =
                         Optional.ofNullable(call.read())) {
@@ -180,13 +180,13 @@ public final class TaskStreams implements AutoCloseable {
                 output.join();
             } finally {
                 output.interrupt();
-                processes.end();
+                processes.terminate();
             }
         };
     }
 
     /** Connects before the manager is called, so that a refused connection is returned immediately. */
-    private Work connect(ContainerRef container, int port) throws ContainerRuntimeException, InterruptedException {
+    private StreamHandler connect(ContainerRef container, int port) throws ContainerRuntimeException, InterruptedException {
         InetSocketAddress address = runtime.endpoint(container, PortConfig.Protocol.TCP, port)
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                         "port " + port + " of the task can't be reached from its node"));
@@ -200,15 +200,15 @@ public final class TaskStreams implements AutoCloseable {
         return call -> {
             try (connection) {
                 send(call, TaskOutput.getDefaultInstance());
-                Thread output = Thread.ofVirtual().name("forward-output").start(() -> passData(connection, call));
-                passInput(connection, call);
+                Thread output = Thread.ofVirtual().name("forward-output").start(() -> forwardPortOutput(connection, call));
+                forwardInput(connection, call);
                 output.join();
             }
         };
     }
 
     /** Forwards input until the client half-closes or the task closes the connection. */
-    private static void passInput(PortConnection connection, BlockingClientCall<AgentStreamMessage, TaskInput> call)
+    private static void forwardInput(PortConnection connection, BlockingClientCall<AgentStreamMessage, TaskInput> call)
             throws StatusException, InterruptedException {
         try {
             for (Optional<TaskInput> input = Optional.ofNullable(call.read()); input.isPresent(); input =
@@ -223,7 +223,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private static void passData(PortConnection connection, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
+    private static void forwardPortOutput(PortConnection connection, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
         try {
             TaskOutput output = connection.read();
             for (; !output.getEnd(); output = connection.read()) {
@@ -246,7 +246,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private static void passOutput(RunningCommand command, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
+    private static void forwardCommandOutput(RunningCommand command, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
         try {
             try {
                 TaskOutput output = command.read();
@@ -255,7 +255,7 @@ public final class TaskStreams implements AutoCloseable {
                 }
                 send(call, output);
             } catch (IOException | ContainerRuntimeException e) {
-                sendTrouble(call, e);
+                sendError(call, e);
             }
         } catch (StatusException | InterruptedException e) {
             log.debug("Nobody needs the output any more", e);
@@ -265,6 +265,6 @@ public final class TaskStreams implements AutoCloseable {
     /** Closes all streams. */
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -9,39 +9,39 @@ import java.time.Duration;
  * @param giveUpAt the deadline for the engine to recover
  * @param retryAt the time of the next attempt
  */
-record Backoff(SupervisionSettings settings, int failures, Deadline hope, Deadline pause) {
+record Backoff(SupervisionSettings settings, int failures, Deadline giveUpAt, Deadline retryAt) {
 
     /** Returns the initial state: no failures and no delay. */
     static Backoff none(SupervisionSettings settings) {
-        Deadline now = Deadline.in(Duration.ZERO);
+        Deadline now = Deadline.after(Duration.ZERO);
         return new Backoff(settings, 0, now, now);
     }
 
-    boolean isFirst() {
+    boolean hasNoFailures() {
         return failures == 0;
     }
 
     /** Returns the state after one more failure: the delay doubles, up to the maximum. */
     Backoff next() {
-        long nanos = Math.min(settings.retryMin().toNanos() << Math.min(failures, 20), settings.retryMax().toNanos());
-        return new Backoff(settings, failures + 1, isFirst() ? Deadline.in(settings.engineLimit()) : hope,
-                Deadline.in(Duration.ofNanos(nanos)));
+        long nanos = Math.min(settings.minRetryDelay().toNanos() << Math.min(failures, 20), settings.maxRetryDelay().toNanos());
+        return new Backoff(settings, failures + 1, hasNoFailures() ? Deadline.after(settings.engineTimeout()) : giveUpAt,
+                Deadline.after(Duration.ofNanos(nanos)));
     }
 
     /** Returns true if the next attempt is due. */
-    boolean isOver() {
-        return pause.isOver();
+    boolean isRetryDue() {
+        return retryAt.isExpired();
     }
 
     /** Returns true if the engine has not recovered in time. */
-    boolean lastsTooLong() {
-        return !isFirst() && hope.isOver();
+    boolean isExhausted() {
+        return !hasNoFailures() && giveUpAt.isExpired();
     }
 
     /** Sleeps until the next attempt is due. */
     void sleep() throws InterruptedException {
-        if (!pause.isOver()) {
-            Thread.sleep(pause.left());
+        if (!retryAt.isExpired()) {
+            Thread.sleep(retryAt.remaining());
         }
     }
 }

@@ -23,37 +23,37 @@ final class ContainerWatcher implements AutoCloseable {
     private final ContainerRef container;
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
-    private final News news;
+    private final Listener listener;
     /** The process of a running container; empty if it is not visible, as when the engine is on another host. */
     private final Optional<ProcessHandle> process;
-    private final Thread end;
+    private final Thread exit;
     private final Thread health;
     private final Thread restart;
     /** The time at which the process was first found to have exited. */
-    private OptionalLong goneNanos = OptionalLong.empty();
+    private OptionalLong exitedAtNanos = OptionalLong.empty();
 
     /** Receives container events on the watcher's threads. Must not block. */
-    interface News {
+    interface Listener {
 
         /** Called when the container has stopped running. No further events follow. */
-        void ended(ContainerState end);
+        void onExit(ContainerState exit);
 
-        void healthIs(ContainerHealth health);
+        void onHealthChange(ContainerHealth health);
 
         /** Called when an exited container was restarted externally. No further events follow. */
-        void restarted();
+        void onRestart();
     }
 
-    private ContainerWatcher(ContainerRef container, Optional<ProcessHandle> process, ContainerHealth seen,
-            ContainerRuntime runtime, SupervisionSettings settings, News news) {
+    private ContainerWatcher(ContainerRef container, Optional<ProcessHandle> process, ContainerHealth knownHealth,
+            ContainerRuntime runtime, SupervisionSettings settings, Listener listener) {
         this.container = container;
         this.runtime = runtime;
         this.settings = settings;
-        this.news = news;
+        this.listener = listener;
         this.process = process;
-        this.end = Thread.ofVirtual().name("task-" + container.taskId() + "-end").unstarted(this::awaitEnd);
+        this.exit = Thread.ofVirtual().name("task-" + container.taskId() + "-end").unstarted(this::awaitExit);
         this.health =
-                Thread.ofVirtual().name("task-" + container.taskId() + "-health").unstarted(() -> awaitHealth(seen));
+                Thread.ofVirtual().name("task-" + container.taskId() + "-health").unstarted(() -> awaitHealth(knownHealth));
         this.restart = Thread.ofVirtual().name("task-" + container.taskId() + "-restart").unstarted(this::awaitRestart);
     }
 
@@ -63,40 +63,40 @@ final class ContainerWatcher implements AutoCloseable {
      * @param pid the container's process id
      * @param knownHealth the last known health
      */
-    static ContainerWatcher ofRunning(ContainerRef container, long pid, ContainerHealth seen, ContainerRuntime runtime,
-            SupervisionSettings settings, News news) {
-        ContainerWatcher watch =
-                new ContainerWatcher(container, ProcessHandle.of(pid), seen, runtime, settings, news);
-        watch.end.start();
-        if (!(seen instanceof ContainerHealth.None)) {
-            watch.health.start();
+    static ContainerWatcher ofRunning(ContainerRef container, long pid, ContainerHealth knownHealth, ContainerRuntime runtime,
+            SupervisionSettings settings, Listener listener) {
+        ContainerWatcher watcher =
+                new ContainerWatcher(container, ProcessHandle.of(pid), knownHealth, runtime, settings, listener);
+        watcher.exit.start();
+        if (!(knownHealth instanceof ContainerHealth.None)) {
+            watcher.health.start();
         }
-        return watch;
+        return watcher;
     }
 
     /** Starts watching an exited container. */
-    static ContainerWatcher ofEnded(ContainerRef container, ContainerRuntime runtime, SupervisionSettings settings,
-            News news) {
-        ContainerWatcher watch = new ContainerWatcher(container, Optional.empty(), new ContainerHealth.None(), runtime, settings,
-                news);
-        watch.restart.start();
-        return watch;
+    static ContainerWatcher ofExited(ContainerRef container, ContainerRuntime runtime, SupervisionSettings settings,
+            Listener listener) {
+        ContainerWatcher watcher = new ContainerWatcher(container, Optional.empty(), new ContainerHealth.None(), runtime, settings,
+                listener);
+        watcher.restart.start();
+        return watcher;
     }
 
     /** Stops watching. Only an event that is already being delivered may still arrive. Does not block. */
     @Override
     public void close() {
-        end.interrupt();
+        exit.interrupt();
         health.interrupt();
         restart.interrupt();
     }
 
-    private void awaitEnd() {
+    private void awaitExit() {
         try {
-            ContainerState state = outlast("end", () -> runtime.await(container), this::endedWithoutEngine)
+            ContainerState state = retry("end", () -> runtime.await(container), this::detectExitWithoutEngine)
                     .orElseGet(ContainerState.Absent::new);
             health.interrupt();
-            news.ended(state);
+            listener.onExit(state);
         } catch (InterruptedException e) {
             log.debug("Task {}: no longer watched", container.taskId());
         }
@@ -106,32 +106,32 @@ final class ContainerWatcher implements AutoCloseable {
      * Detects an exit while the engine is unreachable. As long as the process is alive the task need not be replaced,
      * however long the outage.
      */
-    private Optional<ContainerState> endedWithoutEngine() {
+    private Optional<ContainerState> detectExitWithoutEngine() {
         if (process.map(ProcessHandle::isAlive).orElse(true)) {
-            goneNanos = OptionalLong.empty();
+            exitedAtNanos = OptionalLong.empty();
             return Optional.empty();
         }
         long now = System.nanoTime();
-        long since = goneNanos.orElse(now);
-        goneNanos = OptionalLong.of(since);
-        return now - since > settings.engineAbsence().toNanos()
+        long since = exitedAtNanos.orElse(now);
+        exitedAtNanos = OptionalLong.of(since);
+        return now - since > settings.exitConfirmationTimeout().toNanos()
                 ? Optional.of(new ContainerState.Lost("its container ended while the container engine did not answer"))
                 : Optional.empty();
     }
 
-    private void awaitHealth(ContainerHealth seen) {
+    private void awaitHealth(ContainerHealth knownHealth) {
         try {
-            ContainerHealth known = seen;
+            ContainerHealth current = knownHealth;
             while (true) {
-                ContainerHealth before = known;
-                Optional<ContainerHealth> next = outlast("health", () -> runtime.awaitHealth(container, before))
-                        .flatMap(answer -> answer);
+                ContainerHealth previous = current;
+                Optional<ContainerHealth> next = retry("health", () -> runtime.awaitHealth(container, previous))
+                        .flatMap(result -> result);
                 if (next.isEmpty()) {
                     return; // The exit thread reports the exit.
                 }
-                known = next.get();
-                news.healthIs(known);
-                if (known instanceof ContainerHealth.None) {
+                current = next.get();
+                listener.onHealthChange(current);
+                if (current instanceof ContainerHealth.None) {
                     return; // The container has finished starting and has no health check.
                 }
             }
@@ -142,43 +142,43 @@ final class ContainerWatcher implements AutoCloseable {
 
     private void awaitRestart() {
         try {
-            if (outlast("restart", () -> runtime.awaitRestart(container)).orElse(false)) {
-                news.restarted();
+            if (retry("restart", () -> runtime.awaitRestart(container)).orElse(false)) {
+                listener.onRestart();
             }
         } catch (InterruptedException e) {
             log.debug("Task {}: no longer watched", container.taskId());
         }
     }
 
-    private interface Wait<T> {
+    private interface RuntimeCall<T> {
         T call() throws ContainerRuntimeException, InterruptedException;
     }
 
     /** Retries the call until the engine responds. Returns empty if the container is gone. */
-    private <T> Optional<T> outlast(String what, Wait<T> wait) throws InterruptedException {
-        return outlast(what, wait, Optional::empty);
+    private <T> Optional<T> retry(String event, RuntimeCall<T> operation) throws InterruptedException {
+        return retry(event, operation, Optional::empty);
     }
 
     /**
      * @param fallback supplies a result that does not need the engine, if there is one
      */
-    private <T> Optional<T> outlast(String what, Wait<T> wait, Supplier<Optional<T>> otherwise)
+    private <T> Optional<T> retry(String event, RuntimeCall<T> operation, Supplier<Optional<T>> fallback)
             throws InterruptedException {
-        Backoff pause = Backoff.none(settings);
+        Backoff backoff = Backoff.none(settings);
         while (true) {
             try {
-                return Optional.of(wait.call());
+                return Optional.of(operation.call());
             } catch (ContainerRuntimeException e) {
                 if (e.kind() == ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
                     return Optional.empty();
                 }
-                Optional<T> found = otherwise.get();
-                if (found.isPresent()) {
-                    return found;
+                Optional<T> fallbackResult = fallback.get();
+                if (fallbackResult.isPresent()) {
+                    return fallbackResult;
                 }
-                log.debug("Task {}: waiting for its {} failed, trying again", container.taskId(), what, e);
-                pause = pause.next();
-                pause.sleep();
+                log.debug("Task {}: waiting for its {} failed, trying again", container.taskId(), event, e);
+                backoff = backoff.next();
+                backoff.sleep();
             }
         }
     }

@@ -17,31 +17,31 @@ import java.util.Optional;
  */
 final class ExecFormatError {
 
-    private static final String TEXT = "exec format error";
-    private static final Duration LIMIT = Duration.ofSeconds(2);
+    private static final String MESSAGE = "exec format error";
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private ExecFormatError() {}
 
     /** Checks only the last line: a program that continued after such an error failed for another reason. */
     static boolean isIn(List<String> output) {
-        return !output.isEmpty() && output.getLast().toLowerCase(Locale.ROOT).contains(TEXT);
+        return !output.isEmpty() && output.getLast().toLowerCase(Locale.ROOT).contains(MESSAGE);
     }
 
     static String describe(ContainerRuntime runtime, ContainerRef container) throws InterruptedException {
         Optional<ImageDetails> image;
         try {
-            image = runtime.describeImageOf(container, LIMIT);
+            image = runtime.describeImageOf(container, TIMEOUT);
         } catch (ContainerRuntimeException e) {
             image = Optional.empty();
         }
-        String node = Platform.os() + '/' + Architecture.normalize(Platform.architecture());
-        return TEXT + ": " + image.stream()
+        String nodePlatform = Platform.os() + '/' + Architecture.normalize(Platform.architecture());
+        return MESSAGE + ": " + image.stream()
                 .flatMap(details -> details.getPlatformsList().stream())
                 .map(platform -> platform.getOs() + '/' + Architecture.normalize(platform.getArchitecture()))
-                .map(name -> name.equals(node)
-                        ? "image and node are both " + node + ", but the program is not built for that"
-                        : "the image is for " + name + ", the node is " + node)
+                .map(imagePlatform -> imagePlatform.equals(nodePlatform)
+                        ? "image and node are both " + nodePlatform + ", but the program is not built for that"
+                        : "the image is for " + imagePlatform + ", the node is " + nodePlatform)
                 .findFirst()
-                .orElse("the node is " + node);
+                .orElse("the node is " + nodePlatform);
     }
 }

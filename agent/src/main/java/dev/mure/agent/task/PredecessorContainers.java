@@ -26,45 +26,45 @@ public final class PredecessorContainers implements AutoCloseable {
 
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
-    private final Runnable onSettled;
-    private volatile boolean settled;
-    private volatile boolean known;
-    private volatile List<NeighbourContainer> found = List.of();
+    private final Runnable onCleanedUp;
+    private volatile boolean cleanedUp;
+    private volatile boolean scanned;
+    private volatile List<NeighbourContainer> containers = List.of();
     private volatile List<String> volumes = List.of();
-    private final Thread clearing = Thread.ofVirtual().name("former-nodes").unstarted(this::clear);
-    private volatile List<NeighbourContainer> doomed = List.of();
+    private final Thread cleanupThread = Thread.ofVirtual().name("former-nodes").unstarted(this::remove);
+    private volatile List<NeighbourContainer> toRemove = List.of();
 
     /**
      * Creates the instance without scanning the host.
      *
      * @param cleanedUp true if the cleanup was already done when the node joined
      */
-    PredecessorContainers(ContainerRuntime runtime, SupervisionSettings settings, boolean settled, Runnable onSettled) {
+    PredecessorContainers(ContainerRuntime runtime, SupervisionSettings settings, boolean cleanedUp, Runnable onCleanedUp) {
         this.runtime = runtime;
         this.settings = settings;
-        this.settled = settled;
-        this.onSettled = onSettled;
+        this.cleanedUp = cleanedUp;
+        this.onCleanedUp = onCleanedUp;
     }
 
     /** Returns true if the cleanup is done, so that tasks may start. */
-    boolean areSettled() {
-        return settled;
+    boolean isCleanedUp() {
+        return cleanedUp;
     }
 
     /** Scans the host, once, for containers of other nodes. */
-    void look(NodeScope ours) throws ContainerRuntimeException, InterruptedException {
-        if (!settled && !known) {
-            found = runtime.neighbours(ours);
-            volumes = found.isEmpty() ? List.of() : runtime.volumes();
-            known = true;
+    void scan(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
+        if (!cleanedUp && !scanned) {
+            containers = runtime.listNeighbours(scope);
+            volumes = containers.isEmpty() ? List.of() : runtime.listVolumes();
+            scanned = true;
         }
     }
 
     /** Returns the other nodes to report to the managers; empty once the cleanup is done. */
     public List<Neighbour> neighbours() {
-        Map<String, List<NeighbourContainer>> byNode = settled
+        Map<String, List<NeighbourContainer>> byNode = cleanedUp
                 ? Map.of()
-                : found.stream().collect(Collectors.groupingBy(NeighbourContainer::nodeId, TreeMap::new,
+                : containers.stream().collect(Collectors.groupingBy(NeighbourContainer::nodeId, TreeMap::new,
                         Collectors.toList()));
         return byNode.entrySet().stream()
                 .map(node -> Neighbour.newBuilder()
@@ -76,65 +76,65 @@ public final class PredecessorContainers implements AutoCloseable {
 
     private static Stream<NeighbourVolume> volumes(NeighbourContainer container) {
         return container.volumes().stream()
-                .map(name -> NeighbourVolume.newBuilder().setName(name).setUser(container.user()).build());
+                .map(name -> NeighbourVolume.newBuilder().setName(name).setUser(container.slot()).build());
     }
 
     /** Returns the host's volumes, as long as there are other nodes to report. */
     public List<String> volumes() {
-        return settled ? List.of() : volumes;
+        return cleanedUp ? List.of() : volumes;
     }
 
     /** Starts removing the containers of the nodes that the managers reported as gone. Does not block. */
-    void settle(Collection<String> gone) {
-        if (settled || !known || clearing.getState() != Thread.State.NEW) {
+    void cleanUp(Collection<String> formerNodeIds) {
+        if (cleanedUp || !scanned || cleanupThread.getState() != Thread.State.NEW) {
             return;
         }
-        doomed = found.stream().filter(container -> gone.contains(container.nodeId())).toList();
-        if (doomed.isEmpty()) {
-            settled();
+        toRemove = containers.stream().filter(container -> formerNodeIds.contains(container.nodeId())).toList();
+        if (toRemove.isEmpty()) {
+            finish();
         } else {
-            clearing.start();
+            cleanupThread.start();
         }
     }
 
-    private void clear() {
+    private void remove() {
         try {
-            for (NeighbourContainer container : doomed) {
-                clear(container);
+            for (NeighbourContainer container : toRemove) {
+                remove(container);
             }
-            log.info("Removed {} containers that this machine had as {}", doomed.size(),
-                    doomed.stream().map(NeighbourContainer::nodeId).distinct().collect(Collectors.joining(", ")));
-            settled();
+            log.info("Removed {} containers that this machine had as {}", toRemove.size(),
+                    toRemove.stream().map(NeighbourContainer::nodeId).distinct().collect(Collectors.joining(", ")));
+            finish();
         } catch (InterruptedException e) {
             log.debug("Closed before all was removed that this machine had before");
         }
     }
 
-    private void clear(NeighbourContainer container) throws InterruptedException {
-        Backoff trouble = Backoff.none(settings);
+    private void remove(NeighbourContainer container) throws InterruptedException {
+        Backoff backoff = Backoff.none(settings);
         while (true) {
             try {
-                runtime.clear(container);
+                runtime.removeNeighbour(container);
                 return;
             } catch (ContainerRuntimeException e) {
-                if (trouble.isFirst()) {
+                if (backoff.hasNoFailures()) {
                     log.warn("Tasks wait: container {} of node {}, which is no more, can't be removed: {}",
-                            container.container().id(), container.nodeId(), TaskStatusReporter.cut(e.reason()));
+                            container.container().id(), container.nodeId(), TaskStatusReporter.truncate(e.reason()));
                 }
-                trouble = trouble.next();
-                trouble.sleep();
+                backoff = backoff.next();
+                backoff.sleep();
             }
         }
     }
 
-    private void settled() {
-        settled = true;
-        onSettled.run();
+    private void finish() {
+        cleanedUp = true;
+        onCleanedUp.run();
     }
 
     /** Interrupts the cleanup; the node's next agent repeats it. */
     @Override
     public void close() {
-        clearing.interrupt();
+        cleanupThread.interrupt();
     }
 }

@@ -5,9 +5,9 @@ import dev.mure.v1.TaskState;
 /** The urgency of a status report. Each report costs the cluster a commit. */
 public enum ReportPriority {
     /** The cluster cannot proceed without this status. */
-    AT_ONCE,
+    IMMEDIATE,
     /** A progress status that is soon outdated. It is sent with the next report, or after the linger time. */
-    LINGERS;
+    DEFERRED;
 
     /**
      * Returns the priority for a task that has reached a state.
@@ -17,14 +17,14 @@ public enum ReportPriority {
      * @param hasVolume true if the task writes to a volume that outlives it; the location of the data must be recorded
      *     in case the node is lost
      */
-    static ReportPriority of(TaskState state, boolean handsOver, boolean keepsData) {
+    static ReportPriority of(TaskState state, boolean hasSuccessor, boolean hasVolume) {
         return switch (state) {
             case TASK_STATE_NEW, TASK_STATE_PENDING, TASK_STATE_ASSIGNED, TASK_STATE_ACCEPTED, TASK_STATE_PREPARING ->
-                    LINGERS;
-            case TASK_STATE_STARTING -> keepsData ? AT_ONCE : LINGERS;
-            case TASK_STATE_SHUTDOWN -> handsOver ? LINGERS : AT_ONCE;
+                    DEFERRED;
+            case TASK_STATE_STARTING -> hasVolume ? IMMEDIATE : DEFERRED;
+            case TASK_STATE_SHUTDOWN -> hasSuccessor ? DEFERRED : IMMEDIATE;
             case TASK_STATE_READY, TASK_STATE_RUNNING, TASK_STATE_COMPLETE, TASK_STATE_FAILED, TASK_STATE_REJECTED,
-                    TASK_STATE_REMOVE, TASK_STATE_ORPHANED, UNRECOGNIZED -> AT_ONCE;
+                    TASK_STATE_REMOVE, TASK_STATE_ORPHANED, UNRECOGNIZED -> IMMEDIATE;
         };
     }
 }

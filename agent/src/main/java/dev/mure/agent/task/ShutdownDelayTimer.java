@@ -9,15 +9,15 @@ import java.util.OptionalLong;
  */
 final class ShutdownDelayTimer {
 
-    private OptionalLong sinceNanos = OptionalLong.empty();
+    private OptionalLong startNanos = OptionalLong.empty();
     private volatile Duration elapsed = Duration.ZERO;
 
-    void note(boolean delayed, long nowNanos) {
-        if (delayed && sinceNanos.isEmpty()) {
-            sinceNanos = OptionalLong.of(nowNanos);
-        } else if (!delayed && sinceNanos.isPresent()) {
-            elapsed = Duration.ofNanos(nowNanos - sinceNanos.getAsLong());
-            sinceNanos = OptionalLong.empty();
+    void update(boolean delayed, long nowNanos) {
+        if (delayed && startNanos.isEmpty()) {
+            startNanos = OptionalLong.of(nowNanos);
+        } else if (!delayed && startNanos.isPresent()) {
+            elapsed = Duration.ofNanos(nowNanos - startNanos.getAsLong());
+            startNanos = OptionalLong.empty();
         }
     }
 

@@ -7,7 +7,7 @@ import dev.mure.v1.VolumeDeletion;
 public interface StatusSink {
 
     /** Reports a task's status. States arrive in ascending order. Must not block. */
-    void report(String taskId, TaskStatus status, ReportPriority urgency);
+    void report(String taskId, TaskStatus status, ReportPriority priority);
 
     /** Reports the result of a volume deletion. Must not block. */
     void report(VolumeDeletion volume);

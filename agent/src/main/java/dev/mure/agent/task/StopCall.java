@@ -27,13 +27,13 @@ final class StopCall {
      *     receives none
      * @param onDone called on another thread; must not block
      */
-    static StopCall begin(String taskId, ContainerRuntime runtime, ContainerRef container,
-            Optional<Supplier<Duration>> drain, Duration grace, Runnable onAnswer) {
+    static StopCall start(String taskId, ContainerRuntime runtime, ContainerRef container,
+            Optional<Supplier<Duration>> drain, Duration grace, Runnable onDone) {
         FutureTask<Boolean> call = new FutureTask<>(() -> {
             if (drain.isPresent() && !grace.isZero()) {
                 Optional<OpenConnections> connections = runtime.openConnections(container);
                 if (connections.isPresent()) {
-                    connections.get().awaitNone(drain.get());
+                    connections.get().awaitDrained(drain.get());
                     connections.get().awaitAccepted();
                 }
             }
@@ -42,14 +42,14 @@ final class StopCall {
         }) {
             @Override
             protected void done() {
-                onAnswer.run();
+                onDone.run();
             }
         };
         Thread.ofVirtual().name("task-" + taskId + "-stop").start(call);
         return new StopCall(call);
     }
 
-    boolean isAnswered() {
+    boolean isDone() {
         return call.isDone();
     }
 

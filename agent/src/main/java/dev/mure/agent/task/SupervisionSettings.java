@@ -12,7 +12,7 @@ import java.time.Duration;
  *     gone
  * @param defaultGrace the time between the stop signal and the kill, unless the spec sets one
  */
-public record SupervisionSettings(Duration retryMin, Duration retryMax, Duration engineLimit, Duration engineAbsence,
+public record SupervisionSettings(Duration minRetryDelay, Duration maxRetryDelay, Duration engineTimeout, Duration exitConfirmationTimeout,
         Duration defaultGrace) {
 
     public static SupervisionSettings defaults() {

@@ -20,7 +20,7 @@ record TaskAction(Optional<Report> report, Action action) {
      *
      * @param registryUnavailable true if the error is that the image's registry is busy or unreachable
      */
-    record Report(TaskState state, String message, String error, FailureKind failure, boolean ofRegistry) {
+    record Report(TaskState state, String message, String error, FailureKind failure, boolean registryUnavailable) {
 
         Report(TaskState state, String message, String error, FailureKind failure) {
             this(state, message, error, failure, false);

@@ -39,10 +39,10 @@ final class TaskController {
     private final String taskId;
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
-    private final TaskStatusReporter reports;
+    private final TaskStatusReporter reporter;
     private final Predicate<String> mayStartAfter;
     private final Thread supervisor;
-    private final Semaphore news = new Semaphore(0);
+    private final Semaphore events = new Semaphore(0);
     private final ShutdownDelayTimer shutdownDelay = new ShutdownDelayTimer();
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -51,22 +51,22 @@ final class TaskController {
     private TaskState observed = TaskState.TASK_STATE_NEW;
     private ContainerState container;
     /** The container as the runtime last returned it; its state may be stale. */
-    private Optional<ExistingContainer> made;
+    private Optional<ExistingContainer> existing;
     /** True if the container was missing when it was to be started. Reset by the next start attempt. */
     private boolean neverRan;
-    private Optional<TaskFailure> fault = Optional.empty();
-    private Optional<ContainerWatcher> watch = Optional.empty();
-    private Action underWay = Action.WAIT;
+    private Optional<TaskFailure> permanentFailure = Optional.empty();
+    private Optional<ContainerWatcher> watcher = Optional.empty();
+    private Action currentAction = Action.WAIT;
     /** The reason why the last request to the image's registry failed; empty if it succeeded. */
-    private String registryTrouble = "";
-    private boolean forgotten;
+    private String registryError = "";
+    private boolean deleted;
     private boolean closed;
 
     // Written under lock, read without it.
-    private volatile boolean ended;
-    private volatile boolean held;
+    private volatile boolean terminated;
+    private volatile boolean present;
     private volatile boolean done;
-    private volatile boolean newOrder;
+    private volatile boolean desiredStateChanged;
     private volatile String predecessor = "";
 
     /**
@@ -84,17 +84,17 @@ final class TaskController {
     TaskController(String taskId, NodeScope scope, ContainerRuntime runtime, FileContentCache files, NetworkAccess networks,
             StatusSink statuses,
             SupervisionSettings settings, ContainerState container, Optional<ExistingContainer> found,
-            Predicate<String> mayStartAfter, Predicate<String> handsOver, Consumer<TaskController> onEnd) {
+            Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd) {
         this.taskId = taskId;
         this.runtime = runtime;
         this.settings = settings;
         this.mayStartAfter = mayStartAfter;
-        reports = new TaskStatusReporter(taskId, runtime, statuses, handsOver);
+        reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor);
         this.container = container;
-        made = found;
-        held = !(container instanceof ContainerState.Absent);
+        existing = found;
+        present = !(container instanceof ContainerState.Absent);
         supervisor = Thread.ofVirtual().name("task-" + taskId)
-                .unstarted(new TaskSupervisor(this, scope, runtime, files, networks, reports, settings, onEnd));
+                .unstarted(new TaskSupervisor(this, scope, runtime, files, networks, reporter, settings, onEnd));
     }
 
     String taskId() {
@@ -117,27 +117,27 @@ final class TaskController {
      *     state than was reported, they have lost it, for example in a restore from a backup, and the status is resent
      * @return false if the supervision has ended, so that the task needs a new controller
      */
-    boolean deliver(Assignment newest, boolean begins) {
+    boolean deliver(Assignment latest, boolean initial) {
         lock.lock();
         try {
             if (done) {
                 return false;
             }
-            newOrder = newest.getDesired().getState() != assignment.getDesired().getState();
-            boolean newLogin = newest.hasRegistryLogin()
-                    && !newest.getRegistryLogin().equals(assignment.getRegistryLogin());
-            shutdownDelay.note(newest.getShutdownDelayed(), System.nanoTime());
-            assignment = newest;
-            if (newLogin && underWay == Action.PREPARE && !registryTrouble.isEmpty()) {
+            desiredStateChanged = latest.getDesired().getState() != assignment.getDesired().getState();
+            boolean newLogin = latest.hasRegistryLogin()
+                    && !latest.getRegistryLogin().equals(assignment.getRegistryLogin());
+            shutdownDelay.update(latest.getShutdownDelayed(), System.nanoTime());
+            assignment = latest;
+            if (newLogin && currentAction == Action.PREPARE && !registryError.isEmpty()) {
                 supervisor.interrupt(); // Retry the pull: the new login may have more permissions.
             }
-            predecessor = newest.getDesired().getStartAfterStopOf();
-            forgotten = false;
-            if (begins && TaskStateOrder.before(newest.getObserved(), observed)) {
-                reports.repeat(observed);
+            predecessor = latest.getDesired().getStartAfterStopOf();
+            deleted = false;
+            if (initial && TaskStateOrder.isBefore(latest.getObserved(), observed)) {
+                reporter.resend(observed);
             }
-            observed = TaskStateOrder.further(observed, newest.getObserved());
-            breakOffIfPointless();
+            observed = TaskStateOrder.max(observed, latest.getObserved());
+            interruptIfObsolete();
         } finally {
             lock.unlock();
         }
@@ -147,10 +147,10 @@ final class TaskController {
 
     /** Stops the task as if its desired state were SHUTDOWN. Does not block. */
     void shutDown() {
-        Assignment present = assignment();
-        boolean _ = deliver(present.toBuilder()
+        Assignment current = assignment();
+        boolean _ = deliver(current.toBuilder()
                 .setDesired(DesiredState.newBuilder().setState(
-                        TaskStateOrder.further(present.getDesired().getState(), TaskState.TASK_STATE_SHUTDOWN)))
+                        TaskStateOrder.max(current.getDesired().getState(), TaskState.TASK_STATE_SHUTDOWN)))
                 .build(), false);
     }
 
@@ -158,11 +158,11 @@ final class TaskController {
      * Marks the task as deleted from the cluster state: its container is removed, and no status is reported. Does not
      * block.
      */
-    void forget() {
+    void markDeleted() {
         lock.lock();
         try {
-            forgotten = true;
-            breakOffIfPointless();
+            deleted = true;
+            interruptIfObsolete();
         } finally {
             lock.unlock();
         }
@@ -173,25 +173,25 @@ final class TaskController {
      * Handles a task that the managers did not list: marks it as deleted only if it has no container, because then
      * nothing can be lost. Does not block.
      */
-    void forgetIfAbsent() {
+    void markDeletedIfAbsent() {
         lock.lock();
         try {
-            forgotten |= container instanceof ContainerState.Absent && underWay == Action.WAIT;
+            deleted |= container instanceof ContainerState.Absent && currentAction == Action.WAIT;
         } finally {
             lock.unlock();
         }
         wake();
     }
 
-    private void breakOffIfPointless() {
-        if (TaskStateMachine.abandons(facts().desired(), underWay)) {
+    private void interruptIfObsolete() {
+        if (TaskStateMachine.shouldAbort(snapshot().desired(), currentAction)) {
             supervisor.interrupt();
         }
     }
 
     /** Wakes the supervisor after an event that the task may be waiting for. Takes no lock. */
     void wake() {
-        news.release();
+        events.release();
     }
 
     /** Stops the supervision and leaves the container as it is. Does not block. */
@@ -199,7 +199,7 @@ final class TaskController {
         lock.lock();
         try {
             closed = true;
-            watch.ifPresent(ContainerWatcher::close);
+            watcher.ifPresent(ContainerWatcher::close);
         } finally {
             lock.unlock();
         }
@@ -207,13 +207,13 @@ final class TaskController {
     }
 
     /** Returns true if the task is in a terminal state and has no running container. */
-    boolean hasEnded() {
-        return ended;
+    boolean hasTerminated() {
+        return terminated;
     }
 
     /** Returns true if the runtime has, or may have, a container for the task. */
-    boolean isHeld() {
-        return held;
+    boolean hasContainer() {
+        return present;
     }
 
     /** Returns true if the task was deleted from the cluster state and its container is gone. */
@@ -229,18 +229,18 @@ final class TaskController {
     // --- Called by the supervisor thread
 
     /** Blocks until an event has occurred since the last call of {@link #next}. */
-    void awaitNews() throws InterruptedException {
-        news.acquire();
+    void awaitEvent() throws InterruptedException {
+        events.acquire();
     }
 
     /** Waits for an event, and returns false on timeout. */
-    boolean awaitNews(Duration limit) throws InterruptedException {
-        return news.tryAcquire(limit.toNanos(), TimeUnit.NANOSECONDS);
+    boolean awaitEvent(Duration timeout) throws InterruptedException {
+        return events.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     /** Returns true if the desired state has changed since the last {@link #beginAction}. */
-    boolean hasNewOrder() {
-        return newOrder;
+    boolean hasDesiredStateChanged() {
+        return desiredStateChanged;
     }
 
     /**
@@ -249,47 +249,47 @@ final class TaskController {
      * @throws InterruptedException if the controller was closed
      */
     Action next() throws InterruptedException {
-        news.drainPermits();
+        events.drainPermits();
         lock.lock();
         try {
             if (closed) {
                 throw new InterruptedException();
             }
             watchIfRunning();
-            TaskAction step = TaskStateMachine.next(facts());
+            TaskAction step = TaskStateMachine.next(snapshot());
             step.report().ifPresent(report -> {
                 observed = report.state();
-                reports.report(report, container, made, keepsData());
+                reporter.report(report, container, existing, hasVolume());
             });
-            ended = TaskStateOrder.ended(observed) && !mayRun(container);
-            held = !(container instanceof ContainerState.Absent);
-            done = forgotten && !held;
-            watchIfEnded();
+            terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
+            present = !(container instanceof ContainerState.Absent);
+            done = deleted && !present;
+            watchIfExited();
             return step.action();
         } finally {
             lock.unlock();
         }
     }
 
-    private boolean keepsData() {
+    private boolean hasVolume() {
         return assignment.getSpec().getContainer().getMountsList().stream()
                 .anyMatch(mount -> mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty());
     }
 
-    private TaskSnapshot facts() {
-        if (forgotten) {
-            TaskState known = TaskStateOrder.further(observed, TaskState.TASK_STATE_SHUTDOWN);
-            return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container, neverRan, health(), false, fault);
+    private TaskSnapshot snapshot() {
+        if (deleted) {
+            TaskState known = TaskStateOrder.max(observed, TaskState.TASK_STATE_SHUTDOWN);
+            return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container, neverRan, health(), false, permanentFailure);
         }
         return new TaskSnapshot(assignment.getDesired().getState(), observed, container, neverRan, health(),
-                mayStartAfter.test(predecessor), fault);
+                mayStartAfter.test(predecessor), permanentFailure);
     }
 
     private ContainerHealth health() {
-        return made.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
+        return existing.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
     }
 
-    private static boolean mayRun(ContainerState container) {
+    private static boolean mayBeRunning(ContainerState container) {
         return container instanceof ContainerState.Running || container instanceof ContainerState.Unknown;
     }
 
@@ -297,17 +297,17 @@ final class TaskController {
      * Marks an action as in progress, or throws if it has become obsolete since it was chosen. From now on an
      * assignment that makes it obsolete interrupts the thread.
      */
-    void begin(Action action) throws InterruptedException {
+    void beginAction(Action action) throws InterruptedException {
         lock.lock();
         try {
-            newOrder = false;
-            if (TaskStateMachine.next(facts()).action() != action) {
+            desiredStateChanged = false;
+            if (TaskStateMachine.next(snapshot()).action() != action) {
                 throw new InterruptedException("pointless by now");
             }
-            underWay = action;
+            currentAction = action;
             if (action == Action.PREPARE || action == Action.START) {
                 container = new ContainerState.Unknown(); // If the call's result never arrives, query the runtime.
-                held = true;
+                present = true;
             }
             neverRan &= action != Action.START;
         } finally {
@@ -319,15 +319,15 @@ final class TaskController {
      * Reports why the current preparation is waiting for the registry; an empty string reports that it is progressing.
      * Does not block.
      */
-    void waitsForRegistry(String why) {
+    void onRegistryWait(String reason) {
         lock.lock();
         try {
-            boolean isNews = !registryTrouble.equals(why);
-            registryTrouble = why;
-            if (isNews && observed == TaskState.TASK_STATE_PREPARING) {
-                reports.report(
-                        new TaskAction.Report(observed, "preparing", why, FailureKind.FAILURE_KIND_NONE, !why.isEmpty()),
-                        container, made, keepsData());
+            boolean changed = !registryError.equals(reason);
+            registryError = reason;
+            if (changed && observed == TaskState.TASK_STATE_PREPARING) {
+                reporter.report(
+                        new TaskAction.Report(observed, "preparing", reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
+                        container, existing, hasVolume());
             }
         } finally {
             lock.unlock();
@@ -335,10 +335,10 @@ final class TaskController {
     }
 
     /** Marks the current action as finished, so that assignments no longer interrupt the thread. */
-    void end() {
+    void endAction() {
         lock.lock();
         try {
-            underWay = Action.WAIT;
+            currentAction = Action.WAIT;
             Thread.interrupted(); // Clear an interrupt aimed at the finished action.
         } finally {
             lock.unlock();
@@ -346,14 +346,14 @@ final class TaskController {
     }
 
     /** Records the container that the runtime returned for the task. */
-    void found(Optional<ExistingContainer> now) {
+    void updateContainer(Optional<ExistingContainer> latest) {
         lock.lock();
         try {
-            container = now.map(ExistingContainer::state).orElseGet(ContainerState.Absent::new);
-            made = now;
-            if (now.isEmpty()) {
-                watch.ifPresent(ContainerWatcher::close);
-                watch = Optional.empty();
+            container = latest.map(ExistingContainer::state).orElseGet(ContainerState.Absent::new);
+            existing = latest;
+            if (latest.isEmpty()) {
+                watcher.ifPresent(ContainerWatcher::close);
+                watcher = Optional.empty();
             }
         } finally {
             lock.unlock();
@@ -361,7 +361,7 @@ final class TaskController {
     }
 
     /** Marks the container's state as unknown after a lost event, so that the runtime is queried again. */
-    void loseTrack() {
+    void invalidateContainerState() {
         lock.lock();
         try {
             container = new ContainerState.Unknown();
@@ -375,34 +375,34 @@ final class TaskController {
      *
      * @param retriesExhausted true if the engine has not recovered in time
      */
-    void failed(Action action, ContainerRuntimeException failure, boolean tooLong) {
+    void onFailure(Action action, ContainerRuntimeException failure, boolean retriesExhausted) {
         lock.lock();
         try {
             if (failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
                 container = new ContainerState.Absent();
-                made = Optional.empty();
+                existing = Optional.empty();
                 neverRan |= action == Action.START;
                 return;
             }
-            boolean mayPass = failure.kind() == ContainerRuntimeException.Kind.UNREACHABLE
+            boolean retryable = failure.kind() == ContainerRuntimeException.Kind.UNREACHABLE
                     || failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_NETWORK;
             switch (action) {
                 case PREPARE, START -> {
-                    if (!mayPass) {
+                    if (!retryable) {
                         container =
                                 action == Action.PREPARE ? new ContainerState.Absent() : new ContainerState.Created();
                     }
-                    if (!mayPass || tooLong) {
-                        fault = Optional.of(TaskFailure.of(failure));
+                    if (!retryable || retriesExhausted) {
+                        permanentFailure = Optional.of(TaskFailure.of(failure));
                     }
                 }
                 case LOOK -> {
-                    Optional<ExistingContainer> living = mayPass ? asReported() : Optional.empty();
-                    if (living.isPresent()) {
-                        container = living.get().state();
-                        made = living;
-                    } else if (tooLong) {
-                        fault = Optional.of(TaskFailure.of(failure));
+                    Optional<ExistingContainer> alive = retryable ? reportedContainer() : Optional.empty();
+                    if (alive.isPresent()) {
+                        container = alive.get().state();
+                        existing = alive;
+                    } else if (retriesExhausted) {
+                        permanentFailure = Optional.of(TaskFailure.of(failure));
                     }
                 }
                 case STOP, REMOVE, WAIT -> {
@@ -418,7 +418,7 @@ final class TaskController {
      * Returns the container as an earlier agent reported it, if its process is still alive. Its health is unknown until
      * the engine responds.
      */
-    private Optional<ExistingContainer> asReported() {
+    private Optional<ExistingContainer> reportedContainer() {
         ContainerStatus reported = assignment.getContainer();
         ContainerRef ref = new ContainerRef(taskId, reported.getId());
         return observed == TaskState.TASK_STATE_RUNNING && reported.getPid() > 0
@@ -441,7 +441,7 @@ final class TaskController {
     }
 
     /** Returns true if the container was last known to be running. */
-    boolean runs() {
+    boolean isRunning() {
         lock.lock();
         try {
             return container instanceof ContainerState.Running;
@@ -454,7 +454,7 @@ final class TaskController {
     ContainerRef container() {
         lock.lock();
         try {
-            return made.map(ExistingContainer::container)
+            return existing.map(ExistingContainer::container)
                     .orElseThrow(() -> new IllegalStateException("task " + taskId + " has no container"));
         } finally {
             lock.unlock();
@@ -462,10 +462,10 @@ final class TaskController {
     }
 
     /** Returns the task's container if it is running and its service publishes the target port for the protocol. */
-    Optional<ContainerRef> serving(PortConfig.Protocol protocol, int port) {
+    Optional<ContainerRef> servingContainer(PortConfig.Protocol protocol, int port) {
         lock.lock();
         try {
-            return made.filter(_ -> container instanceof ContainerState.Running
+            return existing.filter(_ -> container instanceof ContainerState.Running
                     && assignment.getEndpointPortsList().stream()
                             .anyMatch(known -> known.getTargetPort() == port
                                     && isUdp(known.getProtocol()) == isUdp(protocol)))
@@ -476,10 +476,10 @@ final class TaskController {
     }
 
     /** Returns the task's container if it is running. */
-    Optional<ContainerRef> running() {
+    Optional<ContainerRef> runningContainer() {
         lock.lock();
         try {
-            return made.filter(_ -> container instanceof ContainerState.Running).map(ExistingContainer::container);
+            return existing.filter(_ -> container instanceof ContainerState.Running).map(ExistingContainer::container);
         } finally {
             lock.unlock();
         }
@@ -492,10 +492,10 @@ final class TaskController {
     // --- Container watching
 
     private void watchIfRunning() {
-        if (container instanceof ContainerState.Running(long pid) && watch.isEmpty() && made.isPresent()) {
-            watch = Optional.of(
-                    ContainerWatcher.ofRunning(made.get().container(), pid, made.get().health(), runtime, settings,
-                            new News()));
+        if (container instanceof ContainerState.Running(long pid) && watcher.isEmpty() && existing.isPresent()) {
+            watcher = Optional.of(
+                    ContainerWatcher.ofRunning(existing.get().container(), pid, existing.get().health(), runtime, settings,
+                            new WatcherListener()));
         }
     }
 
@@ -503,21 +503,21 @@ final class TaskController {
      * Watches for a restart only once the terminal state is reported: that state is final, whatever happens to the
      * container.
      */
-    private void watchIfEnded() {
+    private void watchIfExited() {
         boolean hasRun = container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
-        if (ended && hasRun && watch.isEmpty() && made.isPresent()) {
-            watch = Optional.of(ContainerWatcher.ofEnded(made.get().container(), runtime, settings, new News()));
+        if (terminated && hasRun && watcher.isEmpty() && existing.isPresent()) {
+            watcher = Optional.of(ContainerWatcher.ofExited(existing.get().container(), runtime, settings, new WatcherListener()));
         }
     }
 
-    private final class News implements ContainerWatcher.News {
+    private final class WatcherListener implements ContainerWatcher.Listener {
 
         @Override
-        public void ended(ContainerState end) {
+        public void onExit(ContainerState finalState) {
             lock.lock();
             try {
-                container = end;
-                watch = Optional.empty();
+                container = finalState;
+                watcher = Optional.empty();
             } finally {
                 lock.unlock();
             }
@@ -525,11 +525,11 @@ final class TaskController {
         }
 
         @Override
-        public void healthIs(ContainerHealth now) {
+        public void onHealthChange(ContainerHealth latest) {
             lock.lock();
             try {
                 if (container instanceof ContainerState.Running) {
-                    made = made.map(held -> held.withHealth(now));
+                    existing = existing.map(present -> present.withHealth(latest));
                 }
             } finally {
                 lock.unlock();
@@ -538,12 +538,12 @@ final class TaskController {
         }
 
         @Override
-        public void restarted() {
+        public void onRestart() {
             lock.lock();
             try {
                 log.warn("Task {} has ended, and somebody started its container again: stopping it", taskId);
                 container = new ContainerState.Unknown();
-                watch = Optional.empty();
+                watcher = Optional.empty();
             } finally {
                 lock.unlock();
             }

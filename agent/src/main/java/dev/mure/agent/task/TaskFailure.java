@@ -8,7 +8,7 @@ import dev.mure.v1.FailureKind;
  *
  * @param registryUnavailable true if the only problem is that the image's registry is busy or unreachable
  */
-record TaskFailure(String error, FailureKind kind, boolean ofRegistry) {
+record TaskFailure(String error, FailureKind kind, boolean registryUnavailable) {
 
     TaskFailure(String error, FailureKind kind) {
         this(error, kind, false);

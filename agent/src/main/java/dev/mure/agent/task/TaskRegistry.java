@@ -34,15 +34,15 @@ public final class TaskRegistry implements AutoCloseable {
     private final ConcurrentHashMap<String, TaskController> tasks = new ConcurrentHashMap<>();
     private final FileContentCache files;
     private final VolumeRemover volumes;
-    private final PredecessorContainers formerNodes;
+    private final PredecessorContainers predecessors;
 
     // Written by the session thread before the first assignment.
     private volatile Optional<NodeScope> scope = Optional.empty();
     private volatile boolean adopted;
     /** True if the session's initial list of assignments continues in the next message. */
-    private volatile boolean beginning;
+    private volatile boolean initialListContinues;
     /** The task ids in that list so far. Accessed only by the session thread. */
-    private final Set<String> named = new HashSet<>();
+    private final Set<String> listedTaskIds = new HashSet<>();
 
     /** Creates a registry for a node that has no predecessor containers to clean up. */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
@@ -57,7 +57,7 @@ public final class TaskRegistry implements AutoCloseable {
      * @param onCleanedUp called when that cleanup is done
      */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
-            SupervisionSettings settings, boolean settled, Runnable onSettled) {
+            SupervisionSettings settings, boolean cleanedUp, Runnable onCleanedUp) {
         this.nodeId = nodeId;
         this.files = new FileContentCache(nodeId);
         this.runtime = runtime;
@@ -65,8 +65,8 @@ public final class TaskRegistry implements AutoCloseable {
         this.statuses = statuses;
         this.settings = settings;
         this.volumes = new VolumeRemover(runtime, statuses, settings);
-        this.formerNodes = new PredecessorContainers(runtime, settings, settled, () -> {
-            onSettled.run();
+        this.predecessors = new PredecessorContainers(runtime, settings, cleanedUp, () -> {
+            onCleanedUp.run();
             tasks.values().forEach(TaskController::wake);
         });
     }
@@ -79,10 +79,10 @@ public final class TaskRegistry implements AutoCloseable {
         if (adopted) {
             return;
         }
-        NodeScope ours = new NodeScope(clusterId, nodeId);
-        scope = Optional.of(ours);
-        List<ExistingContainer> inventory = runtime.inventory(ours);
-        formerNodes.look(ours);
+        NodeScope nodeScope = new NodeScope(clusterId, nodeId);
+        scope = Optional.of(nodeScope);
+        List<ExistingContainer> inventory = runtime.listContainers(nodeScope);
+        predecessors.scan(nodeScope);
         for (ExistingContainer found : inventory) {
             tasks.computeIfAbsent(found.container().taskId(),
                     taskId -> supervise(taskId, found.state(), Optional.of(found)));
@@ -94,8 +94,8 @@ public final class TaskRegistry implements AutoCloseable {
     }
 
     /** Returns the containers that other nodes of the cluster have on this host. */
-    public PredecessorContainers formerNodes() {
-        return formerNodes;
+    public PredecessorContainers predecessors() {
+        return predecessors;
     }
 
     /** Returns true if all containers of this node have been adopted. */
@@ -104,9 +104,9 @@ public final class TaskRegistry implements AutoCloseable {
     }
 
     /** Returns the ids of the tasks that have a container, including exited ones. */
-    public List<String> heldTaskIds() {
+    public List<String> taskIdsWithContainer() {
         return tasks.values().stream()
-                .filter(TaskController::isHeld)
+                .filter(TaskController::hasContainer)
                 .map(TaskController::taskId)
                 .sorted()
                 .toList();
@@ -114,35 +114,35 @@ public final class TaskRegistry implements AutoCloseable {
 
     /** Applies the changed assignments of this node. Tasks that are not listed are unchanged. Does not block. */
     public void apply(Assignments assignments) {
-        files.take(assignments);
+        files.apply(assignments);
         if (assignments.getComplete()) {
-            named.clear(); // Discard the ids of an interrupted list.
+            listedTaskIds.clear(); // Discard the ids of an interrupted list.
         }
         // The former node ids arrive with the first message of a session.
-        formerNodes.settle(assignments.getFormerNodeIdsList());
+        predecessors.cleanUp(assignments.getFormerNodeIdsList());
         // Register all tasks before delivering any assignment, because a task may have to wait for another one in the
         // same message.
         for (Assignment changed : assignments.getChangedList()) {
-            named.add(changed.getTaskId());
-            taskOf(changed.getTaskId());
+            listedTaskIds.add(changed.getTaskId());
+            getOrCreate(changed.getTaskId());
         }
-        assignments.getVolumesToDeleteList().forEach(volumes::begin);
-        boolean begins = assignments.getComplete() || beginning;
-        beginning = assignments.getMore();
-        assignments.getChangedList().forEach(changed -> deliver(changed, begins));
-        for (String forgotten : assignments.getForgottenTaskIdsList()) {
-            named.add(forgotten);
-            Optional.ofNullable(tasks.get(forgotten)).ifPresent(TaskController::forget);
+        assignments.getVolumesToDeleteList().forEach(volumes::deleteAsync);
+        boolean initial = assignments.getComplete() || initialListContinues;
+        initialListContinues = assignments.getMore();
+        assignments.getChangedList().forEach(changed -> deliver(changed, initial));
+        for (String deletedTaskId : assignments.getForgottenTaskIdsList()) {
+            listedTaskIds.add(deletedTaskId);
+            Optional.ofNullable(tasks.get(deletedTaskId)).ifPresent(TaskController::markDeleted);
         }
-        if (begins && !assignments.getMore()) {
+        if (initial && !assignments.getMore()) {
             tasks.forEach((taskId, task) -> {
-                if (!named.contains(taskId)) {
-                    task.forgetIfAbsent();
+                if (!listedTaskIds.contains(taskId)) {
+                    task.markDeletedIfAbsent();
                 }
             });
         }
         if (!assignments.getMore()) {
-            named.clear();
+            listedTaskIds.clear();
         }
     }
 
@@ -150,24 +150,24 @@ public final class TaskRegistry implements AutoCloseable {
      * Returns a task's container if it is running and its service publishes the target port for the protocol. Does not
      * block.
      */
-    public Optional<ContainerRef> serving(String taskId, PortConfig.Protocol protocol, int port) {
-        return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.serving(protocol, port));
+    public Optional<ContainerRef> servingContainer(String taskId, PortConfig.Protocol protocol, int port) {
+        return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.servingContainer(protocol, port));
     }
 
     /** Returns the running containers. Does not block. */
-    public List<ContainerRef> running() {
-        return tasks.values().stream().map(TaskController::running).flatMap(Optional::stream).toList();
+    public List<ContainerRef> runningContainers() {
+        return tasks.values().stream().map(TaskController::runningContainer).flatMap(Optional::stream).toList();
     }
 
     /**
      * Returns the assignments of the tasks that have addresses in networks, including tasks that are still starting.
      * Does not block.
      */
-    public List<Assignment> inNetworks() {
+    public List<Assignment> networkedAssignments() {
         return tasks.values().stream()
-                .filter(task -> !task.hasEnded())
+                .filter(task -> !task.hasTerminated())
                 .map(TaskController::assignment)
-                .filter(order -> order.getAddressesCount() > 0)
+                .filter(assignment -> assignment.getAddressesCount() > 0)
                 .toList();
     }
 
@@ -175,20 +175,20 @@ public final class TaskRegistry implements AutoCloseable {
      * Returns the host ports that the container engine has bound, or is about to bind, for tasks with the given
      * protocol. Does not block.
      */
-    public Set<Integer> portsOfEngine(PortConfig.Protocol protocol) {
+    public Set<Integer> enginePorts(PortConfig.Protocol protocol) {
         return tasks.values().stream()
-                .filter(task -> !task.hasEnded())
+                .filter(task -> !task.hasTerminated())
                 .map(TaskController::assignment)
-                .filter(order -> order.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
-                .flatMap(order -> order.getSpec().getPortsList().stream())
+                .filter(assignment -> assignment.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
+                .flatMap(assignment -> assignment.getSpec().getPortsList().stream())
                 .filter(port -> TaskController.isUdp(port.getProtocol()) == TaskController.isUdp(protocol))
                 .map(PortConfig::getPublishedPort)
                 .collect(Collectors.toSet());
     }
 
     /** Returns true if all tasks have terminated. */
-    public boolean allEnded() {
-        return tasks.values().stream().allMatch(TaskController::hasEnded);
+    public boolean haveAllTerminated() {
+        return tasks.values().stream().allMatch(TaskController::hasTerminated);
     }
 
     /**
@@ -200,8 +200,8 @@ public final class TaskRegistry implements AutoCloseable {
     }
 
     /** Removes all containers after the node has left the cluster. Does not block. */
-    public void forgetAll() {
-        tasks.values().forEach(TaskController::forget);
+    public void removeAll() {
+        tasks.values().forEach(TaskController::markDeleted);
     }
 
     /** Stops supervising all tasks; their containers keep running. */
@@ -209,50 +209,50 @@ public final class TaskRegistry implements AutoCloseable {
     public void close() {
         tasks.values().forEach(TaskController::close);
         volumes.close();
-        formerNodes.close();
+        predecessors.close();
     }
 
-    private void deliver(Assignment changed, boolean begins) {
+    private void deliver(Assignment changed, boolean initial) {
         String taskId = changed.getTaskId();
-        TaskController task = taskOf(taskId);
-        while (!task.deliver(changed, begins)) {
+        TaskController task = getOrCreate(taskId);
+        while (!task.deliver(changed, initial)) {
             tasks.remove(taskId, task);
-            task = taskOf(taskId);
+            task = getOrCreate(taskId);
         }
     }
 
-    private TaskController taskOf(String taskId) {
+    private TaskController getOrCreate(String taskId) {
         return tasks.computeIfAbsent(taskId, id -> supervise(id,
                 adopted ? new ContainerState.Absent() : new ContainerState.Unknown(), Optional.empty()));
     }
 
     private TaskController supervise(String taskId, ContainerState container, Optional<ExistingContainer> found) {
-        NodeScope ours = scope.orElseThrow(() -> new IllegalStateException("assignments before adopt()"));
+        NodeScope nodeScope = scope.orElseThrow(() -> new IllegalStateException("assignments before adopt()"));
         TaskController task =
-                new TaskController(taskId, ours, runtime, files, networks, statuses, settings, container, found,
+                new TaskController(taskId, nodeScope, runtime, files, networks, statuses, settings, container, found,
                         this::mayStartAfter,
-                        this::handsOver, this::ended);
+                        this::hasSuccessor, this::onTaskEnd);
         task.start();
         return task;
     }
 
     private boolean mayStartAfter(String taskId) {
-        return formerNodes.areSettled() && hasEnded(taskId);
+        return predecessors.isCleanedUp() && hasTerminated(taskId);
     }
 
     /**
      * An unknown task counts as terminated, because it has no container: it was removed, or never reached this node.
      */
-    private boolean hasEnded(String taskId) {
+    private boolean hasTerminated(String taskId) {
         TaskController task = tasks.get(taskId);
-        return task == null || task.hasEnded();
+        return task == null || task.hasTerminated();
     }
 
-    private boolean handsOver(String taskId) {
+    private boolean hasSuccessor(String taskId) {
         return tasks.values().stream().anyMatch(other -> other.predecessor().equals(taskId));
     }
 
-    private void ended(TaskController task) {
+    private void onTaskEnd(TaskController task) {
         if (task.isDone()) {
             tasks.remove(task.taskId(), task);
         }

@@ -16,9 +16,9 @@ import java.util.Optional;
  * @param failure the reason why preparing or starting failed permanently
  */
 record TaskSnapshot(TaskState desired, TaskState observed, ContainerState container, boolean neverRan,
-        ContainerHealth health, boolean mayStart, Optional<TaskFailure> fault) {
+        ContainerHealth health, boolean mayStart, Optional<TaskFailure> failure) {
 
-    boolean ended() {
-        return TaskStateOrder.ended(observed);
+    boolean isTerminal() {
+        return TaskStateOrder.isTerminal(observed);
     }
 }

@@ -20,48 +20,48 @@ final class TaskStateMachine {
 
     private TaskStateMachine() {}
 
-    static TaskAction next(TaskSnapshot facts) {
-        if (facts.desired() == TaskState.TASK_STATE_NEW || facts.desired() == TaskState.UNRECOGNIZED) {
+    static TaskAction next(TaskSnapshot snapshot) {
+        if (snapshot.desired() == TaskState.TASK_STATE_NEW || snapshot.desired() == TaskState.UNRECOGNIZED) {
             return TaskAction.of(Action.WAIT);
         }
-        return TaskStateOrder.stops(facts.desired()) ? towardsEnd(facts) : towardsRunning(facts);
+        return TaskStateOrder.requiresStop(snapshot.desired()) ? towardsStopped(snapshot) : towardsRunning(snapshot);
     }
 
     /** Returns true if the desired state makes the action in progress obsolete, so that it should be aborted. */
-    static boolean abandons(TaskState desired, Action underWay) {
-        return underWay == Action.PREPARE && TaskStateOrder.stops(desired);
+    static boolean shouldAbort(TaskState desired, Action currentAction) {
+        return currentAction == Action.PREPARE && TaskStateOrder.requiresStop(desired);
     }
 
-    private static TaskAction towardsEnd(TaskSnapshot facts) {
-        return switch (facts.container()) {
+    private static TaskAction towardsStopped(TaskSnapshot snapshot) {
+        return switch (snapshot.container()) {
             case ContainerState.Unknown _ -> TaskAction.of(Action.LOOK);
             case ContainerState.Running _ -> TaskAction.of(Action.STOP);
-            case ContainerState.Absent _ -> shutDown(facts, Action.WAIT);
-            case ContainerState.Created _,ContainerState.Exited _,ContainerState.Lost _ -> shutDown(facts,
-                    facts.desired() == TaskState.TASK_STATE_SHUTDOWN ? Action.WAIT : Action.REMOVE);
+            case ContainerState.Absent _ -> shutDown(snapshot, Action.WAIT);
+            case ContainerState.Created _,ContainerState.Exited _,ContainerState.Lost _ -> shutDown(snapshot,
+                    snapshot.desired() == TaskState.TASK_STATE_SHUTDOWN ? Action.WAIT : Action.REMOVE);
         };
     }
 
-    private static TaskAction shutDown(TaskSnapshot facts, Action action) {
-        return facts.ended()
+    private static TaskAction shutDown(TaskSnapshot snapshot, Action action) {
+        return snapshot.isTerminal()
                 ? TaskAction.of(action)
                 : TaskAction.of(Report.progress(TaskState.TASK_STATE_SHUTDOWN, "shutdown"), action);
     }
 
-    private static TaskAction towardsRunning(TaskSnapshot facts) {
-        if (facts.ended()) {
-            return TaskAction.of(afterEnd(facts));
+    private static TaskAction towardsRunning(TaskSnapshot snapshot) {
+        if (snapshot.isTerminal()) {
+            return TaskAction.of(afterTermination(snapshot));
         }
-        if (facts.fault().isPresent()) {
-            return refused(facts.observed(), facts.fault().get());
+        if (snapshot.failure().isPresent()) {
+            return failedToStart(snapshot.observed(), snapshot.failure().get());
         }
-        return switch (facts.container()) {
+        return switch (snapshot.container()) {
             case ContainerState.Unknown _ -> TaskAction.of(Action.LOOK);
-            case ContainerState.Absent _ -> absent(facts);
-            case ContainerState.Created _ -> created(facts);
-            case ContainerState.Running _ -> running(facts.observed(), facts.health());
+            case ContainerState.Absent _ -> absent(snapshot);
+            case ContainerState.Created _ -> created(snapshot);
+            case ContainerState.Running _ -> running(snapshot.observed(), snapshot.health());
             case ContainerState.Exited(int code, String cause) ->
-                    facts.health() instanceof ContainerHealth.Unhealthy(String output)
+                    snapshot.health() instanceof ContainerHealth.Unhealthy(String output)
                             ? failed("task: unhealthy container" + detail(output), FailureKind.FAILURE_KIND_APPLICATION)
                             : exited(code, cause);
             case ContainerState.Lost(String reason) ->
@@ -72,11 +72,11 @@ final class TaskStateMachine {
     /**
      * Stops a container that was restarted externally, because it would be a replica that the cluster does not track.
      */
-    private static Action afterEnd(TaskSnapshot facts) {
-        if (facts.observed() == TaskState.TASK_STATE_ORPHANED) {
+    private static Action afterTermination(TaskSnapshot snapshot) {
+        if (snapshot.observed() == TaskState.TASK_STATE_ORPHANED) {
             return Action.WAIT; // The managers lost track of the task and will decide what happens to it.
         }
-        return switch (facts.container()) {
+        return switch (snapshot.container()) {
             case ContainerState.Unknown _ -> Action.LOOK;
             case ContainerState.Running _ -> Action.STOP;
             case ContainerState.Absent _,ContainerState.Created _,ContainerState.Exited _,ContainerState.Lost _ ->
@@ -88,19 +88,19 @@ final class TaskStateMachine {
      * Prepares a task again if its container never ran: pruning an engine also removes containers that are waiting to
      * start.
      */
-    private static TaskAction absent(TaskSnapshot facts) {
-        return TaskStateOrder.atLeast(facts.observed(), TaskState.TASK_STATE_STARTING) && !facts.neverRan()
+    private static TaskAction absent(TaskSnapshot snapshot) {
+        return TaskStateOrder.isAtLeast(snapshot.observed(), TaskState.TASK_STATE_STARTING) && !snapshot.neverRan()
                 ? removed()
-                : advance(facts.observed(), TaskState.TASK_STATE_PREPARING, "preparing", Action.PREPARE);
+                : advance(snapshot.observed(), TaskState.TASK_STATE_PREPARING, "preparing", Action.PREPARE);
     }
 
-    private static TaskAction created(TaskSnapshot facts) {
-        if (facts.observed() == TaskState.TASK_STATE_RUNNING) {
+    private static TaskAction created(TaskSnapshot snapshot) {
+        if (snapshot.observed() == TaskState.TASK_STATE_RUNNING) {
             return removed(); // This container never ran, so the one that did is gone.
         }
-        return TaskStateOrder.atLeast(facts.desired(), TaskState.TASK_STATE_RUNNING) && facts.mayStart()
-                ? advance(facts.observed(), TaskState.TASK_STATE_STARTING, "starting", Action.START)
-                : advance(facts.observed(), TaskState.TASK_STATE_READY, "prepared", Action.WAIT);
+        return TaskStateOrder.isAtLeast(snapshot.desired(), TaskState.TASK_STATE_RUNNING) && snapshot.mayStart()
+                ? advance(snapshot.observed(), TaskState.TASK_STATE_STARTING, "starting", Action.START)
+                : advance(snapshot.observed(), TaskState.TASK_STATE_READY, "prepared", Action.WAIT);
     }
 
     private static TaskAction running(TaskState observed, ContainerHealth health) {
@@ -131,14 +131,14 @@ final class TaskStateMachine {
         return TaskAction.of(new Report(TaskState.TASK_STATE_FAILED, "started", error, kind), Action.WAIT);
     }
 
-    private static TaskAction refused(TaskState observed, TaskFailure fault) {
-        boolean starting = TaskStateOrder.atLeast(observed, TaskState.TASK_STATE_STARTING);
+    private static TaskAction failedToStart(TaskState observed, TaskFailure failure) {
+        boolean starting = TaskStateOrder.isAtLeast(observed, TaskState.TASK_STATE_STARTING);
         return TaskAction.of(new Report(starting ? TaskState.TASK_STATE_FAILED : TaskState.TASK_STATE_REJECTED,
-                starting ? "starting" : "preparing", fault.error(), fault.kind(), fault.ofRegistry()), Action.WAIT);
+                starting ? "starting" : "preparing", failure.error(), failure.kind(), failure.registryUnavailable()), Action.WAIT);
     }
 
     private static TaskAction advance(TaskState observed, TaskState state, String message, Action action) {
-        return TaskStateOrder.before(observed, state)
+        return TaskStateOrder.isBefore(observed, state)
                 ? TaskAction.of(Report.progress(state, message), action)
                 : TaskAction.of(action);
     }

@@ -8,25 +8,25 @@ final class TaskStateOrder {
     private TaskStateOrder() {}
 
     /** Returns true for states above RUNNING. Such a task is never started again. */
-    static boolean ended(TaskState state) {
-        return atLeast(state, TaskState.TASK_STATE_COMPLETE);
+    static boolean isTerminal(TaskState state) {
+        return isAtLeast(state, TaskState.TASK_STATE_COMPLETE);
     }
 
     /** Returns true if the desired state requires the task to stop. */
-    static boolean stops(TaskState desired) {
-        return atLeast(desired, TaskState.TASK_STATE_SHUTDOWN);
+    static boolean requiresStop(TaskState desired) {
+        return isAtLeast(desired, TaskState.TASK_STATE_SHUTDOWN);
     }
 
-    static boolean atLeast(TaskState state, TaskState other) {
+    static boolean isAtLeast(TaskState state, TaskState other) {
         return rank(state) >= rank(other);
     }
 
-    static boolean before(TaskState state, TaskState other) {
+    static boolean isBefore(TaskState state, TaskState other) {
         return rank(state) < rank(other);
     }
 
-    static TaskState further(TaskState one, TaskState other) {
-        return before(one, other) ? other : one;
+    static TaskState max(TaskState state, TaskState other) {
+        return isBefore(state, other) ? other : state;
     }
 
     /** A state from a newer version ranks as unset: no desired state, and nothing observed. */

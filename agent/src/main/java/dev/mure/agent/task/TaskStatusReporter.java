@@ -26,48 +26,48 @@ final class TaskStatusReporter {
     /** Longer error messages are truncated, because they are replicated to every manager. */
     private static final int MAX_ERROR_CHARS = 1_000;
     /** The maximum time for which the status of a failed task waits for the last output lines. */
-    private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(1);
+    private static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(1);
 
     /** A failure status that is waiting for the last output lines of its container. */
-    private record Failure(TaskStatus status, ContainerRef container) {}
+    private record PendingFailure(TaskStatus status, ContainerRef container) {}
 
     private final String taskId;
     private final ContainerRuntime runtime;
     private final StatusSink statuses;
-    private final Predicate<String> handsOver;
-    private Optional<TaskStatus> newest = Optional.empty();
+    private final Predicate<String> hasSuccessor;
+    private Optional<TaskStatus> lastStatus = Optional.empty();
     /** Accessed only by the task's thread. */
-    private Optional<Failure> incomplete = Optional.empty();
+    private Optional<PendingFailure> pendingFailure = Optional.empty();
 
     /**
      * @param hasSuccessor tests whether another task on this node starts when the given task has terminated; must not
      *     block
      */
-    TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> handsOver) {
+    TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> hasSuccessor) {
         this.taskId = taskId;
         this.runtime = runtime;
         this.statuses = statuses;
-        this.handsOver = handsOver;
+        this.hasSuccessor = hasSuccessor;
     }
 
     /**
      * Reports the task's current status. The failure of a container that ran is deferred until
      * {@link #flushPendingFailure}.
      */
-    void report(Report report, ContainerState state, Optional<ExistingContainer> container, boolean keepsData) {
+    void report(Report report, ContainerState state, Optional<ExistingContainer> container, boolean hasVolume) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
                 .setMessage(report.message())
-                .setError(cut(report.error()))
+                .setError(truncate(report.error()))
                 .setFailure(report.failure())
-                .setRegistryTrouble(report.ofRegistry());
-        container.ifPresent(held -> status.setContainer(describe(held, state)));
-        TaskStatus now = status.build();
-        newest = Optional.of(now);
+                .setRegistryTrouble(report.registryUnavailable());
+        container.ifPresent(existing -> status.setContainer(describe(existing, state)));
+        TaskStatus current = status.build();
+        lastStatus = Optional.of(current);
         if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {
-            incomplete = Optional.of(new Failure(now, container.get().container()));
+            pendingFailure = Optional.of(new PendingFailure(current, container.get().container()));
         } else {
-            statuses.report(taskId, now, ReportPriority.of(report.state(), handsOver.test(taskId), keepsData));
+            statuses.report(taskId, current, ReportPriority.of(report.state(), hasSuccessor.test(taskId), hasVolume));
         }
     }
 
@@ -76,32 +76,32 @@ final class TaskStatusReporter {
      *
      * @param observed the state to report if only an earlier agent has reported a status
      */
-    void repeat(TaskState reached) {
-        statuses.report(taskId, newest.orElseGet(
-                () -> TaskStatus.newBuilder().setState(reached).setMessage("reported before").build()),
-                ReportPriority.AT_ONCE);
+    void resend(TaskState observed) {
+        statuses.report(taskId, lastStatus.orElseGet(
+                () -> TaskStatus.newBuilder().setState(observed).setMessage("reported before").build()),
+                ReportPriority.IMMEDIATE);
     }
 
     /**
      * Reports a pending failure with the container's last output lines. Call it on the task's thread, without the lock,
      * and after the termination was announced, because a successor that waits to start does not need the output.
      */
-    void completeFailure() throws InterruptedException {
-        if (incomplete.isPresent()) {
-            Failure failure = incomplete.get();
+    void flushPendingFailure() throws InterruptedException {
+        if (pendingFailure.isPresent()) {
+            PendingFailure failure = pendingFailure.get();
             TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
             if (ExecFormatError.isIn(status.getLastOutputList())) {
-                status.setError(cut(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
+                status.setError(truncate(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
             }
-            statuses.report(taskId, status.build(), ReportPriority.AT_ONCE);
-            incomplete = Optional.empty();
+            statuses.report(taskId, status.build(), ReportPriority.IMMEDIATE);
+            pendingFailure = Optional.empty();
         }
     }
 
-    private List<String> lastOutput(ContainerRef ended) throws InterruptedException {
+    private List<String> lastOutput(ContainerRef exited) throws InterruptedException {
         try {
-            return OutputSanitizer.lastLines(TimedCall.make("output of " + taskId, OUTPUT_LIMIT,
-                    () -> runtime.logs(ended, OutputSanitizer.MAX_LINES)));
+            return OutputSanitizer.lastLines(TimedCall.run("output of " + taskId, OUTPUT_TIMEOUT,
+                    () -> runtime.logs(exited, OutputSanitizer.MAX_LINES)));
         } catch (ContainerRuntimeException e) {
             log.debug("Task {}: reported without its last lines", taskId, e);
             return List.of();
@@ -109,20 +109,20 @@ final class TaskStatusReporter {
     }
 
     /** Truncates an error message to the maximum length. */
-    static String cut(String error) {
-        return OutputSanitizer.cut(error, MAX_ERROR_CHARS);
+    static String truncate(String error) {
+        return OutputSanitizer.truncate(error, MAX_ERROR_CHARS);
     }
 
     private static boolean hasRun(ContainerState container) {
         return container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
     }
 
-    private static ContainerStatus describe(ExistingContainer held, ContainerState state) {
-        ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(held.container().id());
-        held.imageDigest().ifPresent(status::setImageDigest);
-        status.addAllImageVolumes(held.imageVolumes());
+    private static ContainerStatus describe(ExistingContainer existing, ContainerState state) {
+        ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(existing.container().id());
+        existing.imageDigest().ifPresent(status::setImageDigest);
+        status.addAllImageVolumes(existing.imageVolumes());
         switch (state) {
-            case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(held.ports());
+            case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports());
             case ContainerState.Exited(int code, _) -> status.setStarted(true).setExitCode(code);
             case ContainerState.Lost _ -> status.setStarted(true);
             case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {

@@ -33,41 +33,41 @@ final class TaskSupervisor implements Runnable {
      * The maximum time from a completed stop call to the container's exit event. After that the event is considered
      * lost.
      */
-    private static final Duration NEWS_LIMIT = Duration.ofSeconds(5);
+    private static final Duration EXIT_EVENT_TIMEOUT = Duration.ofSeconds(5);
 
     private final TaskController task;
     private final NodeScope scope;
     private final ContainerRuntime runtime;
     private final FileContentCache files;
     private final NetworkAccess networks;
-    private final TaskStatusReporter reports;
+    private final TaskStatusReporter reporter;
     private final SupervisionSettings settings;
     private final Consumer<TaskController> onEnd;
-    private Backoff trouble;
-    private boolean announced;
+    private Backoff backoff;
+    private boolean terminationAnnounced;
 
     /**
      * @param onEnd called when the task has terminated and again when it is done
      */
     TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
-            NetworkAccess networks, TaskStatusReporter reports,
+            NetworkAccess networks, TaskStatusReporter reporter,
             SupervisionSettings settings, Consumer<TaskController> onEnd) {
         this.task = task;
         this.scope = scope;
         this.runtime = runtime;
         this.files = files;
         this.networks = networks;
-        this.reports = reports;
+        this.reporter = reporter;
         this.settings = settings;
         this.onEnd = onEnd;
-        trouble = Backoff.none(settings);
+        backoff = Backoff.none(settings);
     }
 
     @Override
     public void run() {
         try {
             while (!task.isDone()) {
-                turn();
+                reconcile();
             }
         } catch (InterruptedException e) {
             log.debug("Task {}: supervision closed", task.taskId());
@@ -77,20 +77,20 @@ final class TaskSupervisor implements Runnable {
         }
     }
 
-    private void turn() throws InterruptedException {
+    private void reconcile() throws InterruptedException {
         Action action = task.next();
-        if (task.hasEnded() && !announced) {
-            announced = true;
+        if (task.hasTerminated() && !terminationAnnounced) {
+            terminationAnnounced = true;
             onEnd.accept(task);
         }
-        reports.completeFailure();
+        reporter.flushPendingFailure();
         if (task.isDone()) {
             onEnd.accept(task);
         } else if (action == Action.WAIT) {
-            trouble = Backoff.none(settings);
-            task.awaitNews();
-        } else if (!trouble.isOver() && !task.hasNewOrder()) {
-            boolean _ = task.awaitNews(trouble.pause().left());
+            backoff = Backoff.none(settings);
+            task.awaitEvent();
+        } else if (!backoff.isRetryDue() && !task.hasDesiredStateChanged()) {
+            boolean _ = task.awaitEvent(backoff.retryAt().remaining());
         } else {
             perform(action);
         }
@@ -98,101 +98,101 @@ final class TaskSupervisor implements Runnable {
 
     private void perform(Action action) {
         try {
-            task.begin(action);
+            task.beginAction(action);
             switch (action) {
-                case LOOK -> task.found(runtime.find(scope, task.taskId()));
-                case PREPARE -> task.found(Optional.of(runtime.prepare(scope, request(), task::waitsForRegistry)));
+                case LOOK -> task.updateContainer(runtime.find(scope, task.taskId()));
+                case PREPARE -> task.updateContainer(Optional.of(runtime.prepare(scope, request(), task::onRegistryWait)));
                 case START -> start();
                 case STOP -> stop();
                 case REMOVE -> {
                     runtime.remove(task.container());
-                    task.found(Optional.empty());
+                    task.updateContainer(Optional.empty());
                 }
                 case WAIT -> throw new IllegalStateException("nothing to do");
             }
             if (action != Action.LOOK) { // LOOK only determines the next action, so it is not progress.
-                trouble = Backoff.none(settings);
+                backoff = Backoff.none(settings);
             }
         } catch (ContainerRuntimeException e) {
-            failed(action, e);
+            onFailure(action, e);
         } catch (InterruptedException e) {
             // Either an assignment made the action obsolete, or the agent is stopping; the next iteration handles both.
             log.debug("Task {}: {} broken off", task.taskId(), action);
         } finally {
-            task.end();
+            task.endAction();
         }
     }
 
-    private void failed(Action action, ContainerRuntimeException failure) {
-        if (trouble.isFirst()) {
-            log.warn("Task {}: {} failed: {}", task.taskId(), action, TaskStatusReporter.cut(failure.reason()));
+    private void onFailure(Action action, ContainerRuntimeException failure) {
+        if (backoff.hasNoFailures()) {
+            log.warn("Task {}: {} failed: {}", task.taskId(), action, TaskStatusReporter.truncate(failure.reason()));
         }
         if (failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_NETWORK) {
-            networks.missing();
+            networks.onNetworkMissing();
         }
         if (failure.kind() != ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
-            trouble = trouble.next();
+            backoff = backoff.next();
         }
-        task.failed(action, failure, trouble.lastsTooLong());
+        task.onFailure(action, failure, backoff.isExhausted());
     }
 
     private void start() throws ContainerRuntimeException, InterruptedException {
         NetworkAttachments attachments = networks.attach(task.assignment());
-        task.found(Optional.of(runtime.start(task.container(), files(), attachments)));
+        task.updateContainer(Optional.of(runtime.start(task.container(), files(), attachments)));
         if (!attachments.networks().isEmpty()) {
-            networks.started();
+            networks.onContainerStarted();
         }
     }
 
     /** Returns once the container's exit is observed, which may be before the runtime's call returns. */
     private void stop() throws ContainerRuntimeException, InterruptedException {
-        Assignment order = task.assignment();
-        boolean serves = order.getEndpointPortsCount() > 0 || order.getAddressesCount() > 0;
-        StopCall call = StopCall.begin(task.taskId(), runtime, task.container(),
-                serves ? Optional.of(this::drainPeriod) : Optional.empty(), grace(), task::wake);
+        Assignment assignment = task.assignment();
+        boolean receivesTraffic = assignment.getEndpointPortsCount() > 0 || assignment.getAddressesCount() > 0;
+        StopCall call = StopCall.start(task.taskId(), runtime, task.container(),
+                receivesTraffic ? Optional.of(this::drainPeriod) : Optional.empty(), gracePeriod(), task::wake);
         try {
-            while (task.runs() && !call.isAnswered()) {
-                task.awaitNews();
+            while (task.isRunning() && !call.isDone()) {
+                task.awaitEvent();
             }
         } catch (InterruptedException e) {
             call.cancel();
             throw e;
         }
-        if (!task.runs()) {
+        if (!task.isRunning()) {
             return;
         }
         call.requireSuccess();
-        Deadline deadline = Deadline.in(NEWS_LIMIT);
-        while (task.runs()) {
-            if (!task.awaitNews(deadline.left())) {
-                task.loseTrack();
+        Deadline deadline = Deadline.after(EXIT_EVENT_TIMEOUT);
+        while (task.isRunning()) {
+            if (!task.awaitEvent(deadline.remaining())) {
+                task.invalidateContainerState();
             }
         }
     }
 
     private List<TaskFile> files() throws ContainerRuntimeException {
-        Assignment order = task.assignment();
+        Assignment assignment = task.assignment();
         try {
-            return files.of(order, name(order));
+            return files.filesFor(assignment, taskName(assignment));
         } catch (UnusableFileException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, String.valueOf(e.getMessage()), e);
         }
     }
 
     private ContainerRequest request() throws ContainerRuntimeException, InterruptedException {
-        Assignment order = task.assignment();
-        return new ContainerRequest(task.taskId(), order.getServiceId(), order.getServiceName(), order.getRevision(),
-                order.getSlot(), order.getSpec(),
-                Optional.of(order.getImageDigest()).filter(digest -> !digest.isEmpty()), files(),
-                order.hasRegistryLogin() ? Optional.of(RegistryLogins.of(order.getRegistryLogin())) : Optional.empty(),
-                order.getEndpointPortsList(),
-                networks.attach(order), name(order));
+        Assignment assignment = task.assignment();
+        return new ContainerRequest(task.taskId(), assignment.getServiceId(), assignment.getServiceName(), assignment.getRevision(),
+                assignment.getSlot(), assignment.getSpec(),
+                Optional.of(assignment.getImageDigest()).filter(digest -> !digest.isEmpty()), files(),
+                assignment.hasRegistryLogin() ? Optional.of(RegistryLogins.of(assignment.getRegistryLogin())) : Optional.empty(),
+                assignment.getEndpointPortsList(),
+                networks.attach(assignment), taskName(assignment));
     }
 
-    private static String name(Assignment order) {
-        return order.getTaskName().isEmpty()
-                ? ContainerRequest.nameOf(order.getServiceName(), order.getSlot(), order.getTaskId())
-                : order.getTaskName();
+    private static String taskName(Assignment assignment) {
+        return assignment.getTaskName().isEmpty()
+                ? ContainerRequest.nameOf(assignment.getServiceName(), assignment.getSlot(), assignment.getTaskId())
+                : assignment.getTaskName();
     }
 
     /**
@@ -200,13 +200,13 @@ final class TaskSupervisor implements Runnable {
      * unhealthy is not drained. The shutdown delay counts towards the period.
      */
     private Duration drainPeriod() {
-        Assignment order = task.assignment();
-        return order.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+        Assignment assignment = task.assignment();
+        return assignment.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Duration.ZERO
-                : duration(order.getDrainPeriod()).minus(task.shutdownDelay());
+                : duration(assignment.getDrainPeriod()).minus(task.shutdownDelay());
     }
 
-    private Duration grace() {
+    private Duration gracePeriod() {
         var spec = task.assignment().getSpec().getContainer();
         return spec.hasStopGracePeriod() ? duration(spec.getStopGracePeriod()) : settings.defaultGrace();
     }

@@ -19,7 +19,7 @@ final class VolumeRemover implements AutoCloseable {
     private final ContainerRuntime runtime;
     private final StatusSink statuses;
     private final SupervisionSettings settings;
-    private final Map<String, Thread> underWay = new ConcurrentHashMap<>();
+    private final Map<String, Thread> deletions = new ConcurrentHashMap<>();
 
     VolumeRemover(ContainerRuntime runtime, StatusSink statuses, SupervisionSettings settings) {
         this.runtime = runtime;
@@ -28,31 +28,31 @@ final class VolumeRemover implements AutoCloseable {
     }
 
     /** Starts deleting a volume, unless that is already in progress. Does not block. */
-    void begin(String name) {
-        Thread _ = underWay.computeIfAbsent(name,
+    void deleteAsync(String name) {
+        Thread _ = deletions.computeIfAbsent(name,
                 volume -> Thread.ofVirtual().name("delete-volume-" + volume).start(() -> delete(volume)));
     }
 
     private void delete(String name) {
-        Backoff trouble = Backoff.none(settings);
-        String told = "";
+        Backoff backoff = Backoff.none(settings);
+        String reportedError = "";
         try {
             while (true) {
                 String error = tryToDelete(name);
-                if (!error.equals(told) || error.isEmpty()) {
+                if (!error.equals(reportedError) || error.isEmpty()) {
                     statuses.report(VolumeDeletion.newBuilder().setName(name).setError(error).build());
                 }
                 if (error.isEmpty()) {
                     return;
                 }
-                told = error;
-                trouble = trouble.next();
-                trouble.sleep();
+                reportedError = error;
+                backoff = backoff.next();
+                backoff.sleep();
             }
         } catch (InterruptedException e) {
             log.debug("Volume {}: deletion closed", name);
         } finally {
-            underWay.remove(name);
+            deletions.remove(name);
         }
     }
 
@@ -64,13 +64,13 @@ final class VolumeRemover implements AutoCloseable {
             return "";
         } catch (ContainerRuntimeException e) {
             log.debug("Volume {}: not deleted yet", name, e);
-            return TaskStatusReporter.cut(e.reason());
+            return TaskStatusReporter.truncate(e.reason());
         }
     }
 
     /** Cancels all deletions; the next session requests the remaining ones again. */
     @Override
     public void close() {
-        underWay.values().forEach(Thread::interrupt);
+        deletions.values().forEach(Thread::interrupt);
     }
 }

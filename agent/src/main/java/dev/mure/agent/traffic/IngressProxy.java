@@ -56,22 +56,22 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     /**
      * The maximum startup wait for the tunnel server. A host that cannot resolve its managers' names opens it later.
      */
-    private static final Duration DOOR_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TUNNEL_START_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration TIDYING = Duration.ofSeconds(5);
+    private static final Duration FLOW_EXPIRY_INTERVAL = Duration.ofSeconds(5);
 
     /** One thread per processor: the loops never block, so more threads would only add context switches. */
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(NettyRuntime.availableProcessors(),
             new DefaultThreadFactory("traffic", true), NioIoHandler.newFactory());
     /** The event loops for ports that preserve client addresses. Their threads start with the first such port. */
-    private final Optional<EventLoopGroup> seenCallers;
-    private final LoadBalancer signpost;
-    private final LocalTaskDialer tasks;
-    private final TunnelServer door;
-    private final TunnelListeners keeper;
+    private final Optional<EventLoopGroup> transparentLoops;
+    private final LoadBalancer loadBalancer;
+    private final LocalTaskDialer localDialer;
+    private final TunnelServer tunnelServer;
+    private final TunnelListeners tunnelListeners;
     private final PortListeners listeners;
-    private final ConnectionLimiter passages;
-    private final FlowLimiter flows;
+    private final ConnectionLimiter connectionLimiter;
+    private final FlowLimiter flowLimiter;
 
     /**
      * Creates the proxy without opening any port.
@@ -80,34 +80,34 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      * @param returnPath the kernel rules that route the tasks' replies back to the agent when it connects from a
      *     client's address
      */
-    public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer tasks, TunnelOptions said, Supplier<List<String>> managers,
-            TransparentReturnPath answers) {
-        this(nodeId, tls, tasks, said, managers, answers, FileDescriptorBudget.ofThisProcess());
+    public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options, Supplier<List<String>> managers,
+            TransparentReturnPath returnPath) {
+        this(nodeId, tls, localDialer, options, managers, returnPath, FileDescriptorBudget.ofThisProcess());
     }
 
-    IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer tasks, TunnelOptions said, Supplier<List<String>> managers,
-            TransparentReturnPath answers, FileDescriptorBudget files) {
-        this.tasks = tasks;
-        passages = new ConnectionLimiter(files.connections());
-        flows = new FlowLimiter(files);
-        signpost = new LoadBalancer(nodeId);
-        Predicate<String> removed = node -> signpost.table().routes().removedNodes().contains(node);
-        door = new TunnelServer(loops, TunnelTls.server(tls), tasks, removed, passages, flows);
-        keeper = new TunnelListeners(door, said, managers);
-        TaskDialer ways = new TaskDialer(nodeId, tasks, new TunnelDialer(TunnelTls.client(tls), removed),
-                new MeshDialer(nodeId, () -> signpost.table().routes()));
-        TcpProxy connections = new TcpProxy(loops, NioServerSocketChannel.class, signpost, ways, passages);
-        UdpProxy datagrams = new UdpProxy(loops, signpost, ways, flows);
-        seenCallers = TransparentDialer.arePossible()
-                ? Optional.of(TransparentDialer.loops(NettyRuntime.availableProcessors()))
+    IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options, Supplier<List<String>> managers,
+            TransparentReturnPath returnPath, FileDescriptorBudget budget) {
+        this.localDialer = localDialer;
+        connectionLimiter = new ConnectionLimiter(budget.maxConnections());
+        flowLimiter = new FlowLimiter(budget);
+        loadBalancer = new LoadBalancer(nodeId);
+        Predicate<String> isRemoved = node -> loadBalancer.table().routes().removedNodes().contains(node);
+        tunnelServer = new TunnelServer(loops, TunnelTls.server(tls), localDialer, isRemoved, connectionLimiter, flowLimiter);
+        tunnelListeners = new TunnelListeners(tunnelServer, options, managers);
+        TaskDialer taskDialer = new TaskDialer(nodeId, localDialer, new TunnelDialer(TunnelTls.client(tls), isRemoved),
+                new MeshDialer(nodeId, () -> loadBalancer.table().routes()));
+        TcpProxy tcpProxy = new TcpProxy(loops, NioServerSocketChannel.class, loadBalancer, taskDialer, connectionLimiter);
+        UdpProxy udpProxy = new UdpProxy(loops, loadBalancer, taskDialer, flowLimiter);
+        transparentLoops = TransparentDialer.isSupported()
+                ? Optional.of(TransparentDialer.newEventLoops(NettyRuntime.availableProcessors()))
                 : Optional.empty();
-        TcpProxy seen = seenCallers.map(own -> new TcpProxy(own, EpollServerSocketChannel.class, signpost,
-                new TransparentDialer(tasks, answers, LocalSubnets::of), passages)).orElse(connections);
-        listeners = new PortListeners(this::wanted, opening -> {
-            PublishedPort port = opening.port();
+        TcpProxy transparentProxy = transparentLoops.map(group -> new TcpProxy(group, EpollServerSocketChannel.class, loadBalancer,
+                new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter)).orElse(tcpProxy);
+        listeners = new PortListeners(this::desiredPorts, binding -> {
+            PublishedPort port = binding.port();
             return port.isUdp()
-                    ? datagrams.listen(opening)
-                    : (port.callerSeen() ? seen : connections).listen(opening);
+                    ? udpProxy.listen(binding)
+                    : (port.preservesClientAddress() ? transparentProxy : tcpProxy).listen(binding);
         });
     }
 
@@ -115,52 +115,52 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      * A host-mode port of a local task takes precedence, because a service may switch between host and ingress mode in
      * either direction.
      */
-    private Set<PublishedPort> wanted() {
-        Set<PublishedPort> wanted = new HashSet<>(signpost.table().ports().keySet());
-        wanted.removeAll(leftToEngine());
-        return wanted;
+    private Set<PublishedPort> desiredPorts() {
+        Set<PublishedPort> desired = new HashSet<>(loadBalancer.table().ports().keySet());
+        desired.removeAll(engineOwnedPorts());
+        return desired;
     }
 
-    private List<PublishedPort> leftToEngine() {
-        Set<Integer> tcp = tasks.enginePorts(PortConfig.Protocol.TCP);
-        Set<Integer> udp = tasks.enginePorts(PortConfig.Protocol.UDP);
-        return signpost.table().ports().keySet().stream()
+    private List<PublishedPort> engineOwnedPorts() {
+        Set<Integer> tcp = localDialer.enginePorts(PortConfig.Protocol.TCP);
+        Set<Integer> udp = localDialer.enginePorts(PortConfig.Protocol.UDP);
+        return loadBalancer.table().ports().keySet().stream()
                 .filter(port -> (port.isUdp() ? udp : tcp).contains(port.number()))
                 .toList();
     }
 
     /** Releases the ports that the container engine is about to bind for a task. Blocks briefly. */
-    public void makeWay() throws InterruptedException {
-        if (!leftToEngine().isEmpty()) {
-            listeners.lookNow();
+    public void releaseEnginePorts() throws InterruptedException {
+        if (!engineOwnedPorts().isEmpty()) {
+            listeners.reconcileNow();
         }
     }
 
     /** Starts the tunnel server. Published ports are opened when the first routes arrive. */
     public void start() throws InterruptedException {
-        keeper.start(DOOR_TIMEOUT);
+        tunnelListeners.start(TUNNEL_START_TIMEOUT);
         listeners.start();
-        var _ = loops.scheduleAtFixedRate(flows::tidy, TIDYING.toMillis(), TIDYING.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = loops.scheduleAtFixedRate(flowLimiter::closeIdle, FLOW_EXPIRY_INTERVAL.toMillis(), FLOW_EXPIRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Returns the port of the tunnel server. */
-    public int port() {
-        return keeper.port();
+    public int tunnelPort() {
+        return tunnelListeners.port();
     }
 
     /** Returns the advertised HOST:PORT of the tunnel server; empty if it is not listening. */
-    public String address() {
-        return keeper.address();
+    public String tunnelAddress() {
+        return tunnelListeners.address();
     }
 
     /** Returns true if this host supports connecting to tasks from the clients' addresses. */
-    public boolean canBorrowAddresses() {
-        return seenCallers.isPresent();
+    public boolean supportsTransparentProxy() {
+        return transparentLoops.isPresent();
     }
 
     /** Returns the published ports that could not be opened on this node. */
     public List<ClosedPort> closedPorts() {
-        return listeners.closed();
+        return listeners.closedPorts();
     }
 
     /** Returns the bind addresses and interfaces of published ports that this host does not have. */
@@ -169,52 +169,52 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     }
 
     @Override
-    public Optional<InetSocketAddress> of(String taskId, IngressPort port) throws InterruptedException {
-        return tasks.place(taskId, port);
+    public Optional<InetSocketAddress> taskAddress(String taskId, IngressPort port) throws InterruptedException {
+        return localDialer.findAddress(taskId, port);
     }
 
     @Override
-    public List<InetAddress> ownAddresses(String text) {
+    public List<InetAddress> hostAddresses(String text) {
         return LocalAddresses.of(text);
     }
 
     @Override
-    public CompletableFuture<Void> follow(RouteTable routes) {
-        CompletableFuture<Void> taken = signpost.follow(PortTable.of(routes));
-        listeners.changed();
-        return taken;
+    public CompletableFuture<Void> applyRoutes(RouteTable routes) {
+        CompletableFuture<Void> applied = loadBalancer.applyRoutes(PortTable.of(routes));
+        listeners.requestReconcile();
+        return applied;
     }
 
     /** Stops accepting connections on published ports. */
     public void closePorts() throws InterruptedException {
-        listeners.finish();
+        listeners.closeAndAwait();
     }
 
     /** Stops accepting connections from other agents too. Established connections are proxied until {@link #close}. */
-    public void finish(Duration timeout) throws InterruptedException {
-        keeper.close();
-        passages.finish(timeout);
-        door.end();
+    public void stopAccepting(Duration timeout) throws InterruptedException {
+        tunnelListeners.close();
+        connectionLimiter.shutDown(timeout);
+        tunnelServer.closeNonRelaying();
     }
 
     /** Returns the number of proxied connections. */
-    public int open() {
-        return passages.open();
+    public int openConnections() {
+        return connectionLimiter.openCount();
     }
 
     /** Waits until all proxied connections have closed. */
-    public void awaitEnd(Duration timeout) throws InterruptedException {
-        passages.awaitEnd(timeout);
+    public void awaitDrained(Duration timeout) throws InterruptedException {
+        connectionLimiter.awaitDrained(timeout);
     }
 
     /** Closes all proxied connections. */
     @Override
     public void close() {
         listeners.close();
-        keeper.close();
+        tunnelListeners.close();
         var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        seenCallers.ifPresent(own -> {
-            var _ = own.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        transparentLoops.ifPresent(group -> {
+            var _ = group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         });
     }
 }

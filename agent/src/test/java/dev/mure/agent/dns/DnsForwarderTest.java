@@ -20,21 +20,21 @@ import org.junit.jupiter.api.Timeout;
 class DnsForwarderTest {
 
     @Test
-    void onlySoManyWaitAndOnlySoLong() throws Exception {
+    void limitsPendingQueriesAndTimesThemOut() throws Exception {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-        try (MockDnsServer silent = MockDnsServer.silent(); MockDnsServer good = new MockDnsServer(0, "")) {
+        try (MockDnsServer silent = MockDnsServer.silent(); MockDnsServer healthy = new MockDnsServer(0, "")) {
             DnsForwarder forwarder = new DnsForwarder(Duration.ofSeconds(2), 20);
             EventLoop loop = loops.next();
-            byte[] question = TestDnsClient.question("example.com", DnsRecordType.A);
+            byte[] query = TestDnsClient.encodeQuery("example.com", DnsRecordType.A);
             List<InetSocketAddress> servers = List.of(silent.address());
-            List<CompletableFuture<Optional<byte[]>>> waiting =
-                    Stream.generate(() -> forwarder.ask(loop, servers, question, false)).limit(20).toList();
-            assertThat(forwarder.ask(loop, List.of(good.address()), question, false)).isCompletedWithValue(
+            List<CompletableFuture<Optional<byte[]>>> pending =
+                    Stream.generate(() -> forwarder.forward(loop, servers, query, false)).limit(20).toList();
+            assertThat(forwarder.forward(loop, List.of(healthy.address()), query, false)).isCompletedWithValue(
                     Optional.empty());
-            for (CompletableFuture<Optional<byte[]>> one : waiting) {
-                assertThat(one.get()).isEmpty();
+            for (CompletableFuture<Optional<byte[]>> future : pending) {
+                assertThat(future.get()).isEmpty();
             }
-            assertThat(forwarder.ask(loop, List.of(good.address()), question, false).get()).isPresent();
+            assertThat(forwarder.forward(loop, List.of(healthy.address()), query, false).get()).isPresent();
         } finally {
             var _ = loops.shutdownGracefully();
         }

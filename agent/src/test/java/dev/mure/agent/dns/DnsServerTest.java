@@ -1,7 +1,7 @@
 package dev.mure.agent.dns;
 
-import static dev.mure.agent.dns.TestNetworks.at;
-import static dev.mure.agent.dns.TestNetworks.in;
+import static dev.mure.agent.dns.TestNetworks.address;
+import static dev.mure.agent.dns.TestNetworks.attachment;
 import static dev.mure.agent.dns.TestNetworks.route;
 import static dev.mure.agent.dns.TestNetworks.task;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,11 +31,11 @@ class DnsServerTest {
     private static final String ADDRESS = "127.53.0.1";
     private static final int MANY = 60;
 
-    private final List<InetSocketAddress> machine = new CopyOnWriteArrayList<>();
+    private final List<InetSocketAddress> hostResolvers = new CopyOnWriteArrayList<>();
     private final int port = freePort();
-    private final InetSocketAddress place = new InetSocketAddress(InetAddress.ofLiteral(ADDRESS), port);
-    private final DnsServer server = new DnsServer(port, () -> machine);
-    private final TestDnsClient asker = new TestDnsClient("127.64.1.9", place);
+    private final InetSocketAddress serverAddress = new InetSocketAddress(InetAddress.ofLiteral(ADDRESS), port);
+    private final DnsServer server = new DnsServer(port, () -> hostResolvers);
+    private final TestDnsClient client = new TestDnsClient("127.64.1.9", serverAddress);
 
     DnsServerTest() throws IOException {}
 
@@ -47,17 +47,17 @@ class DnsServerTest {
 
     @BeforeEach
     void start() {
-        Route.Builder many = route("many", in("shop", ""));
+        Route.Builder many = route("many", attachment("shop", ""));
         for (int i = 1; i <= MANY; i++) {
-            many.addTargets(task(i, at("shop", "127.64.2." + i)));
+            many.addTargets(task(i, address("shop", "127.64.2." + i)));
         }
-        server.follow(new TestNetworks().network("shop", "127.64.0.0/18", false)
-                .service(route("shop_db", in("shop", "127.64.0.5", "db"))).service(many).names());
+        server.setTable(new TestNetworks().network("shop", "127.64.0.0/18", false)
+                .service(route("shop_db", attachment("shop", "127.64.0.5", "db"))).service(many).build());
     }
 
     @AfterEach
     void stop() {
-        asker.close();
+        client.close();
         server.close();
     }
 
@@ -65,111 +65,111 @@ class DnsServerTest {
         server.listenAt(ADDRESS);
         server.listenAt(ADDRESS);
         await().ignoreExceptionsInstanceOf(ConnectException.class).until(() -> {
-            asker.send(TestDnsClient.question("db", DnsRecordType.A));
-            return asker.hasHeard() && asker.askOverTcp(TestDnsClient.question("db", DnsRecordType.A)).length > 0;
+            client.send(TestDnsClient.encodeQuery("db", DnsRecordType.A));
+            return client.hasResponse() && client.queryOverTcp(TestDnsClient.encodeQuery("db", DnsRecordType.A)).length > 0;
         });
     }
 
     @Test
-    void answersForNamesOfANetwork() throws Exception {
+    void resolvesNamesInANetwork() throws Exception {
         listen();
-        assertThat(asker.ask("Shop_DB", DnsRecordType.A)).containsExactly("Shop_DB. 0 127.64.0.5");
-        assertThat(asker.ask("db", DnsRecordType.ANY)).containsExactly("db. 0 127.64.0.5");
-        assertThat(asker.ask("db", DnsRecordType.AAAA)).containsExactly("NoError(0)");
-        assertThat(asker.ask("5.0.64.127.in-addr.arpa", DnsRecordType.PTR))
+        assertThat(client.query("Shop_DB", DnsRecordType.A)).containsExactly("Shop_DB. 0 127.64.0.5");
+        assertThat(client.query("db", DnsRecordType.ANY)).containsExactly("db. 0 127.64.0.5");
+        assertThat(client.query("db", DnsRecordType.AAAA)).containsExactly("NoError(0)");
+        assertThat(client.query("5.0.64.127.in-addr.arpa", DnsRecordType.PTR))
                 .containsExactly("5.0.64.127.in-addr.arpa. 0 shop_db.");
-        assertThat(asker.ask("6.0.64.127.in-addr.arpa", DnsRecordType.PTR)).containsExactly("NXDomain(3)");
+        assertThat(client.query("6.0.64.127.in-addr.arpa", DnsRecordType.PTR)).containsExactly("NXDomain(3)");
     }
 
     @Test
-    void whatIsTooLongForAPacketIsWholeOverTcp() throws Exception {
+    void truncatesOverUdpAndRespondsInFullOverTcp() throws Exception {
         listen();
-        byte[] question = TestDnsClient.question("many", DnsRecordType.A);
-        byte[] packet = asker.ask(question);
-        DatagramDnsResponse cut = TestDnsClient.read(packet);
+        byte[] query = TestDnsClient.encodeQuery("many", DnsRecordType.A);
+        byte[] packet = client.query(query);
+        DatagramDnsResponse truncated = TestDnsClient.decode(packet);
         assertThat(packet).hasSizeLessThanOrEqualTo(512);
-        assertThat(cut.isTruncated()).isTrue();
-        assertThat(cut.count(DnsSection.ANSWER)).isBetween(20, MANY - 1);
-        cut.release();
-        assertThat(TestDnsClient.records(asker.askOverTcp(question))).hasSize(MANY).doesNotHaveDuplicates();
+        assertThat(truncated.isTruncated()).isTrue();
+        assertThat(truncated.count(DnsSection.ANSWER)).isBetween(20, MANY - 1);
+        truncated.release();
+        assertThat(TestDnsClient.records(client.queryOverTcp(query))).hasSize(MANY).doesNotHaveDuplicates();
     }
 
     @Test
-    void tasksTakeTurns() throws Exception {
+    void variesTheOrderOfTasks() throws Exception {
         listen();
-        Set<String> first = new HashSet<>();
-        while (first.size() < 3) {
-            first.add(asker.ask("many", DnsRecordType.A).getFirst());
+        Set<String> firstRecords = new HashSet<>();
+        while (firstRecords.size() < 3) {
+            firstRecords.add(client.query("many", DnsRecordType.A).getFirst());
         }
     }
 
     @Test
-    void strangersAndNoiseGetNoAnswer() throws Exception {
+    void ignoresUnknownClientsAndMalformedPackets() throws Exception {
         listen();
-        try (TestDnsClient stranger = new TestDnsClient("127.77.0.1", place)) {
-            stranger.send(TestDnsClient.question("db", DnsRecordType.A));
-            byte[] response = TestDnsClient.question("db", DnsRecordType.A);
+        try (TestDnsClient unknownClient = new TestDnsClient("127.77.0.1", serverAddress)) {
+            unknownClient.send(TestDnsClient.encodeQuery("db", DnsRecordType.A));
+            byte[] response = TestDnsClient.encodeQuery("db", DnsRecordType.A);
             response[2] |= (byte) 0x80;
-            asker.send(response);
-            asker.send(new byte[0]);
-            asker.send(new byte[12]);
-            assertThat(asker.ask("db", DnsRecordType.A)).containsExactly("db. 0 127.64.0.5");
-            assertThat(stranger.hasHeard()).isFalse(); // The server handles packets in order.
-            byte[] question = TestDnsClient.question("db", DnsRecordType.A);
-            assertThat(asker.askOverTcp(new byte[0], response, new byte[40_000], question)).startsWith(question[0],
-                    question[1]);
+            client.send(response);
+            client.send(new byte[0]);
+            client.send(new byte[12]);
+            assertThat(client.query("db", DnsRecordType.A)).containsExactly("db. 0 127.64.0.5");
+            assertThat(unknownClient.hasResponse()).isFalse(); // The server handles packets in order.
+            byte[] query = TestDnsClient.encodeQuery("db", DnsRecordType.A);
+            assertThat(client.queryOverTcp(new byte[0], response, new byte[40_000], query)).startsWith(query[0],
+                    query[1]);
         }
     }
 
     @Test
-    void otherNamesAreAskedOfTheMachinesServersInTheSameWords() throws Exception {
-        try (MockDnsServer other = new MockDnsServer(0, "any words")) {
-            machine.add(other.address());
+    void forwardsExternalQueriesUnchangedToTheHostResolvers() throws Exception {
+        try (MockDnsServer upstream = new MockDnsServer(0, "any words")) {
+            hostResolvers.add(upstream.address());
             listen();
-            byte[] question = TestDnsClient.question("example.com", DnsRecordType.MX);
-            assertThat(asker.ask(question)).isEqualTo(other.answer(question));
-            assertThat(asker.askOverTcp(question)).isEqualTo(other.answer(question));
-            assertThat(other.heard).containsExactly(question, question);
+            byte[] query = TestDnsClient.encodeQuery("example.com", DnsRecordType.MX);
+            assertThat(client.query(query)).isEqualTo(upstream.responseTo(query));
+            assertThat(client.queryOverTcp(query)).isEqualTo(upstream.responseTo(query));
+            assertThat(upstream.received).containsExactly(query, query);
         }
     }
 
     @Test
-    void theNextServerIsAskedWhenOneIsOfNoUse() throws Exception {
+    void failsOverToTheNextResolver() throws Exception {
         try (MockDnsServer silent = MockDnsServer.silent();
                 MockDnsServer broken = new MockDnsServer(2, "");
-                MockDnsServer good = new MockDnsServer(3, "none such")) {
-            MockDnsServer gone = new MockDnsServer(0, "");
-            gone.close();
-            machine.addAll(List.of(gone.address(), silent.address(), broken.address(), good.address()));
+                MockDnsServer healthy = new MockDnsServer(3, "none such")) {
+            MockDnsServer closed = new MockDnsServer(0, "");
+            closed.close();
+            hostResolvers.addAll(List.of(closed.address(), silent.address(), broken.address(), healthy.address()));
             listen();
-            byte[] question = TestDnsClient.question("example.com", DnsRecordType.A);
-            assertThat(asker.ask(question)).isEqualTo(good.answer(question));
+            byte[] query = TestDnsClient.encodeQuery("example.com", DnsRecordType.A);
+            assertThat(client.query(query)).isEqualTo(healthy.responseTo(query));
         }
     }
 
     @Test
-    void withoutAServerTheAskerIsToldAtOnce() throws Exception {
+    void returnsServFailImmediatelyWithoutResolvers() throws Exception {
         listen();
-        assertThat(asker.ask("example.com", DnsRecordType.A)).containsExactly("ServFail(2)");
+        assertThat(client.query("example.com", DnsRecordType.A)).containsExactly("ServFail(2)");
     }
 
     @Test
-    void neverAsksItselfOrAnotherAgent() throws Exception {
-        machine.add(place);
-        machine.add(new InetSocketAddress(InetAddress.ofLiteral("127.90.15.254"), port));
+    void neverForwardsToItselfOrAnotherAgent() throws Exception {
+        hostResolvers.add(serverAddress);
+        hostResolvers.add(new InetSocketAddress(InetAddress.ofLiteral("127.90.15.254"), port));
         listen();
-        assertThat(asker.ask("example.com", DnsRecordType.A)).containsExactly("ServFail(2)");
+        assertThat(client.query("example.com", DnsRecordType.A)).containsExactly("ServFail(2)");
     }
 
     @Test
-    void listensWhenThePlaceIsFree() throws Exception {
-        try (DatagramSocket taken = new DatagramSocket(place)) {
+    void listensOnceTheAddressIsFree() throws Exception {
+        try (DatagramSocket occupyingSocket = new DatagramSocket(serverAddress)) {
             server.listenAt(ADDRESS);
             await().ignoreException(ConnectException.class)
-                    .until(() -> asker.askOverTcp(TestDnsClient.question("db", DnsRecordType.A)).length > 0);
-            assertThat(taken.isBound()).isTrue();
+                    .until(() -> client.queryOverTcp(TestDnsClient.encodeQuery("db", DnsRecordType.A)).length > 0);
+            assertThat(occupyingSocket.isBound()).isTrue();
         }
         listen();
-        assertThat(asker.ask("db", DnsRecordType.A)).containsExactly("db. 0 127.64.0.5");
+        assertThat(client.query("db", DnsRecordType.A)).containsExactly("db. 0 127.64.0.5");
     }
 }

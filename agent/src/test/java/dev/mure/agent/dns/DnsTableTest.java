@@ -1,7 +1,7 @@
 package dev.mure.agent.dns;
 
-import static dev.mure.agent.dns.TestNetworks.at;
-import static dev.mure.agent.dns.TestNetworks.in;
+import static dev.mure.agent.dns.TestNetworks.address;
+import static dev.mure.agent.dns.TestNetworks.attachment;
 import static dev.mure.agent.dns.TestNetworks.route;
 import static dev.mure.agent.dns.TestNetworks.task;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,20 +21,20 @@ class DnsTableTest {
     private static final String IN_SHOP_AND_VAULT = "127.65.1.2";
     private static final String IN_VAULT = "127.65.1.9";
 
-    private final DnsTable names = new TestNetworks()
+    private final DnsTable table = new TestNetworks()
             .network("shop", "127.64.0.0/18", false)
             .network("vault", "127.65.0.0/18", true)
-            .service(route("shop_db", in("shop", "127.64.0.5", "db"))
-                    .addTargets(task(1, at("shop", "127.64.1.4"))).addTargets(task(2, at("shop", "127.64.2.4"))))
-            .service(route("web", in("shop", "", "Front"))
-                    .addTargets(task(1, at("shop", "127.64.1.5"))).addTargets(task(2, at("shop", "127.64.2.5"))))
-            .service(route("keys", in("vault", "127.65.0.7", "db")).addTargets(task(1, at("vault", "127.65.1.7"))))
-            .service(route("idle", in("shop", "", "front")))
-            .service(route("asleep", in("shop", "127.64.0.6")))
-            .ownTask(at("shop", IN_SHOP))
-            .ownTask("9.9.9.9", at("shop", "127.64.1.77"))
-            .ownTask(at("shop", "127.64.1.3"), at("vault", IN_SHOP_AND_VAULT))
-            .names();
+            .service(route("shop_db", attachment("shop", "127.64.0.5", "db"))
+                    .addTargets(task(1, address("shop", "127.64.1.4"))).addTargets(task(2, address("shop", "127.64.2.4"))))
+            .service(route("web", attachment("shop", "", "Front"))
+                    .addTargets(task(1, address("shop", "127.64.1.5"))).addTargets(task(2, address("shop", "127.64.2.5"))))
+            .service(route("keys", attachment("vault", "127.65.0.7", "db")).addTargets(task(1, address("vault", "127.65.1.7"))))
+            .service(route("idle", attachment("shop", "", "front")))
+            .service(route("asleep", attachment("shop", "127.64.0.6")))
+            .localTask(address("shop", IN_SHOP))
+            .localTask("9.9.9.9", address("shop", "127.64.1.77"))
+            .localTask(address("shop", "127.64.1.3"), address("vault", IN_SHOP_AND_VAULT))
+            .build();
 
     @ParameterizedTest
     @CsvSource({
@@ -71,8 +71,8 @@ class DnsTableTest {
         "999.8.8.8.in-addr.arpa,   elsewhere",
         "64.127.in-addr.arpa,      elsewhere",
     })
-    void whatATaskInANetworkFinds(String name, String found) {
-        assertThat(said(IN_SHOP, name)).isEqualTo(found);
+    void resolvesNamesForATaskInANetwork(String name, String result) {
+        assertThat(resolve(IN_SHOP, name)).isEqualTo(result);
     }
 
     @ParameterizedTest
@@ -96,27 +96,27 @@ class DnsTableTest {
         "127.90.0.1, db,          silence",
         "fd00::1,    db,          silence",
     })
-    void whoAsksIsKnownByTheAddress(String asker, String name, String found) {
-        assertThat(said(asker, name)).isEqualTo(found);
+    void identifiesTheClientByItsAddress(String client, String name, String result) {
+        assertThat(resolve(client, name)).isEqualTo(result);
     }
 
     @Test
-    void withoutNetworksNobodyIsAnswered() {
-        DnsTable none = DnsTable.of(Mesh.getDefaultInstance(), List.of(route("web").build()), List.of());
-        assertThat(none.answer(IN_VAULT, "web")).isEqualTo(new DnsResult.Silence());
+    void ignoresAllQueriesWithoutNetworks() {
+        DnsTable empty = DnsTable.of(Mesh.getDefaultInstance(), List.of(route("web").build()), List.of());
+        assertThat(empty.lookUp(IN_VAULT, "web")).isEqualTo(new DnsResult.Drop());
     }
 
-    private String said(String asker, String name) {
-        return said(names, asker, name);
+    private String resolve(String client, String name) {
+        return resolve(table, client, name);
     }
 
-    private static String said(DnsTable names, String asker, String name) {
-        return switch (names.answer(asker, name)) {
-            case DnsResult.Addresses found -> String.join(" ", found.addresses());
+    private static String resolve(DnsTable table, String client, String name) {
+        return switch (table.lookUp(client, name)) {
+            case DnsResult.Addresses result -> String.join(" ", result.addresses());
             case DnsResult.Host host -> "is " + host.name();
-            case DnsResult.Unknown _ -> "unknown";
-            case DnsResult.Elsewhere(List<String> servers) -> "elsewhere" + String.join(",", servers);
-            case DnsResult.Silence _ -> "silence";
+            case DnsResult.NotFound _ -> "unknown";
+            case DnsResult.Forward(List<String> servers) -> "elsewhere" + String.join(",", servers);
+            case DnsResult.Drop _ -> "silence";
         };
     }
 
@@ -143,27 +143,27 @@ class DnsTableTest {
         // From a client that is in no stack.
         "127.64.9.9, queue,      127.64.2.5",
     })
-    void aShortNameMeansTheServiceOfTheCallersStack(String asker, String name, String found) {
+    void resolvesAShortNameToTheServiceInTheClientsStack(String client, String name, String result) {
         DnsTable stacks = new TestNetworks()
                 .network("edge", "127.64.0.0/18", false)
                 .network("prod_default", "127.65.0.0/18", false)
                 .network("prod_far", "127.66.0.0/18", false)
-                .service(route("prod_app", in("edge", ""), in("prod_default", "")).setStack("prod"))
-                .service(route("prod_db", in("prod_default", "127.65.0.1", "db")).setStack("prod")
-                        .addTargets(task(1, at("prod_default", "127.65.1.3"))))
-                .service(route("prod_queue", in("edge", "", "queue")).setStack("prod"))
-                .service(route("prod_cache", in("prod_far", "127.66.0.1", "cache")).setStack("prod"))
-                .service(route("test_db", in("edge", "127.64.0.2", "db")).setStack("test")
-                        .addTargets(task(1, at("edge", "127.64.2.3"))).addTargets(task(2, at("edge", "127.64.2.4")))
-                        .addStarting(task(3, at("edge", "127.64.2.9"))))
-                .service(route("test_queue", in("edge", "", "queue")).setStack("test")
-                        .addTargets(task(1, at("edge", "127.64.2.5"))))
-                .service(route("test_cache", in("edge", "127.64.0.3", "cache")).setStack("test"))
-                .service(route("test_mail", in("edge", "127.64.0.4", "mail")).setStack("test"))
-                .ownTaskOf("prod_app", at("edge", "127.64.1.2"), at("prod_default", "127.65.1.2"))
-                .names();
+                .service(route("prod_app", attachment("edge", ""), attachment("prod_default", "")).setStack("prod"))
+                .service(route("prod_db", attachment("prod_default", "127.65.0.1", "db")).setStack("prod")
+                        .addTargets(task(1, address("prod_default", "127.65.1.3"))))
+                .service(route("prod_queue", attachment("edge", "", "queue")).setStack("prod"))
+                .service(route("prod_cache", attachment("prod_far", "127.66.0.1", "cache")).setStack("prod"))
+                .service(route("test_db", attachment("edge", "127.64.0.2", "db")).setStack("test")
+                        .addTargets(task(1, address("edge", "127.64.2.3"))).addTargets(task(2, address("edge", "127.64.2.4")))
+                        .addStarting(task(3, address("edge", "127.64.2.9"))))
+                .service(route("test_queue", attachment("edge", "", "queue")).setStack("test")
+                        .addTargets(task(1, address("edge", "127.64.2.5"))))
+                .service(route("test_cache", attachment("edge", "127.64.0.3", "cache")).setStack("test"))
+                .service(route("test_mail", attachment("edge", "127.64.0.4", "mail")).setStack("test"))
+                .localTaskOf("prod_app", address("edge", "127.64.1.2"), address("prod_default", "127.65.1.2"))
+                .build();
 
-        assertThat(said(stacks, asker, name)).isEqualTo(found);
+        assertThat(resolve(stacks, client, name)).isEqualTo(result);
     }
 
     @ParameterizedTest
@@ -176,16 +176,16 @@ class DnsTableTest {
         "tasks.db,   127.64.1.4",
         "4.2.64.127.in-addr.arpa, is shop_db.2.t2",
     })
-    void onlyTheNameOfASlotLeadsToAStartingTask(String name, String found) {
+    void onlyASlotNameResolvesToAStartingTask(String name, String result) {
         DnsTable members = new TestNetworks()
                 .network("shop", "127.64.0.0/18", false)
-                .service(route("shop_db", in("shop", "", "db"))
-                        .addTargets(task(1, at("shop", "127.64.1.4")))
-                        .addStarting(task(1, at("shop", "127.64.1.5")).toBuilder().setTaskId("next"))
-                        .addStarting(task(2, at("shop", "127.64.2.4"))))
-                .names();
+                .service(route("shop_db", attachment("shop", "", "db"))
+                        .addTargets(task(1, address("shop", "127.64.1.4")))
+                        .addStarting(task(1, address("shop", "127.64.1.5")).toBuilder().setTaskId("next"))
+                        .addStarting(task(2, address("shop", "127.64.2.4"))))
+                .build();
 
-        assertThat(said(members, IN_SHOP, name)).isEqualTo(found);
+        assertThat(resolve(members, IN_SHOP, name)).isEqualTo(result);
     }
 
     private static AttachedContainer.Builder container(String name, String network, String address, String... aliases) {
@@ -207,19 +207,19 @@ class DnsTableTest {
         "127.65.2.2, example.com, unknown",
         "127.65.2.3, example.com, elsewhere",
     })
-    void plainContainersHaveNames(String asker, String name, String found) {
+    void resolvesPlainContainers(String client, String name, String result) {
         DnsTable all = new TestNetworks()
                 .network("shop", "127.64.0.0/18", false)
                 .network("vault", "127.65.0.0/18", true)
-                .service(route("db", in("shop", "127.64.0.5")))
+                .service(route("db", attachment("shop", "127.64.0.5")))
                 .service(route("").setContainers(AttachedContainers.newBuilder()
                         .addContainers(container("plain", "shop", "127.64.2.2", "cache", "db"))
                         .addContainers(container("both", "shop", "127.64.3.2", "cache").addEndpoints(
                                 ContainerEndpoint.newBuilder().setNetworkId("vault").setAddress("127.65.3.2")))
                         .addContainers(container("sealed", "vault", "127.65.2.2"))
                         .addContainers(container("proxy", "vault", "127.65.2.3").setLocalGateway(true))))
-                .names();
+                .build();
 
-        assertThat(said(all, asker, name)).isEqualTo(found);
+        assertThat(resolve(all, client, name)).isEqualTo(result);
     }
 }

@@ -14,12 +14,12 @@ class HostResolversTest {
     @TempDir
     Path directory;
 
-    private static InetSocketAddress at(String address) {
+    private static InetSocketAddress resolver(String address) {
         return new InetSocketAddress(InetAddress.ofLiteral(address), 53);
     }
 
     @Test
-    void readsTheFileAgain() throws Exception {
+    void rereadsTheFile() throws Exception {
         Path file = directory.resolve("resolv.conf");
         HostResolvers servers = new HostResolvers(file);
         assertThat(servers.get()).isEmpty();
@@ -32,10 +32,10 @@ class HostResolversTest {
                 nameserver ns.example.com
                 options edns0
                 """);
-        assertThat(servers.get()).containsExactly(at("192.0.2.1"), at("2001:db8::1"));
+        assertThat(servers.get()).containsExactly(resolver("192.0.2.1"), resolver("2001:db8::1"));
         Files.writeString(file, "nameserver 192.0.2.2");
-        assertThat(servers.get()).containsExactly(at("192.0.2.2"));
+        assertThat(servers.get()).containsExactly(resolver("192.0.2.2"));
         Files.delete(file);
-        assertThat(servers.get()).containsExactly(at("192.0.2.2"));
+        assertThat(servers.get()).containsExactly(resolver("192.0.2.2"));
     }
 }

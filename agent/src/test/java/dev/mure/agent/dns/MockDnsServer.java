@@ -20,15 +20,15 @@ final class MockDnsServer implements AutoCloseable {
 
     private final ServerSocket tcp = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final DatagramSocket udp = new DatagramSocket(address());
-    private final int code;
-    private final String words;
-    final Queue<byte[]> heard = new ConcurrentLinkedQueue<>();
+    private final int responseCode;
+    private final String payload;
+    final Queue<byte[]> received = new ConcurrentLinkedQueue<>();
 
-    MockDnsServer(int code, String words) throws IOException {
-        this.code = code;
-        this.words = words;
-        Thread.ofVirtual().name("mock-udp").start(this::answerUdp);
-        Thread.ofVirtual().name("mock-tcp").start(this::answerTcp);
+    MockDnsServer(int responseCode, String payload) throws IOException {
+        this.responseCode = responseCode;
+        this.payload = payload;
+        Thread.ofVirtual().name("mock-udp").start(this::serveUdp);
+        Thread.ofVirtual().name("mock-tcp").start(this::serveTcp);
     }
 
     static MockDnsServer silent() throws IOException {
@@ -39,26 +39,26 @@ final class MockDnsServer implements AutoCloseable {
         return new InetSocketAddress(tcp.getInetAddress(), tcp.getLocalPort());
     }
 
-    byte[] answer(byte[] question) {
-        byte[] answer = Arrays.copyOf(question, 12 + words.length());
-        answer[2] = (byte) 0x81;
-        answer[3] = (byte) code;
-        for (int i = 0; i < words.length(); i++) {
-            answer[12 + i] = (byte) words.charAt(i);
+    byte[] responseTo(byte[] query) {
+        byte[] response = Arrays.copyOf(query, 12 + payload.length());
+        response[2] = (byte) 0x81;
+        response[3] = (byte) responseCode;
+        for (int i = 0; i < payload.length(); i++) {
+            response[12 + i] = (byte) payload.charAt(i);
         }
-        return answer;
+        return response;
     }
 
-    private void answerUdp() {
+    private void serveUdp() {
         try {
             while (true) {
                 DatagramPacket packet = new DatagramPacket(new byte[65_535], 65_535);
                 udp.receive(packet);
-                byte[] question = Arrays.copyOf(packet.getData(), packet.getLength());
-                heard.add(question);
-                if (code != SILENT) {
-                    byte[] answer = answer(question);
-                    udp.send(new DatagramPacket(answer, answer.length, packet.getSocketAddress()));
+                byte[] query = Arrays.copyOf(packet.getData(), packet.getLength());
+                received.add(query);
+                if (responseCode != SILENT) {
+                    byte[] response = responseTo(query);
+                    udp.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
                 }
             }
         } catch (IOException e) {
@@ -66,17 +66,17 @@ final class MockDnsServer implements AutoCloseable {
         }
     }
 
-    private void answerTcp() {
+    private void serveTcp() {
         try {
             while (true) {
                 try (Socket client = tcp.accept()) {
                     DataInputStream in = new DataInputStream(client.getInputStream());
-                    byte[] question = in.readNBytes(in.readUnsignedShort());
-                    heard.add(question);
-                    byte[] answer = answer(question);
+                    byte[] query = in.readNBytes(in.readUnsignedShort());
+                    received.add(query);
+                    byte[] response = responseTo(query);
                     DataOutputStream out = new DataOutputStream(client.getOutputStream());
-                    out.writeShort(answer.length);
-                    out.write(answer);
+                    out.writeShort(response.length);
+                    out.write(response);
                 }
             }
         } catch (IOException e) {

@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Timeout;
 class QueryFuzzTest {
 
     @Test
-    void questions() {
-        DnsTable names = new TestNetworks().network("shop", "127.64.0.0/18", false).names();
-        Fuzz.refusing(DecoderException.class).bytes(List.of(
-                TestDnsClient.question("tasks.db", DnsRecordType.A),
-                TestDnsClient.question("5.0.64.127.in-addr.arpa", DnsRecordType.PTR)), Fuzz.runs() * 10, bytes -> {
-                    DnsRequest query = DnsRequest.read(bytes);
-                    names.answer("127.64.1.1", query.name());
-                    query.addresses(List.of("127.64.1.1", "127.64.1.2"), DnsRequest.UDP_LIMIT);
-                    query.host("db.1.t1", DnsRequest.UDP_LIMIT);
-                    query.refusal(DnsResponseCode.NXDOMAIN);
+    void handlesMalformedQueries() {
+        DnsTable table = new TestNetworks().network("shop", "127.64.0.0/18", false).build();
+        Fuzz.allowing(DecoderException.class).fuzzBytes(List.of(
+                TestDnsClient.encodeQuery("tasks.db", DnsRecordType.A),
+                TestDnsClient.encodeQuery("5.0.64.127.in-addr.arpa", DnsRecordType.PTR)), Fuzz.runs() * 10, bytes -> {
+                    DnsRequest query = DnsRequest.parse(bytes);
+                    table.lookUp("127.64.1.1", query.name());
+                    query.addressResponse(List.of("127.64.1.1", "127.64.1.2"), DnsRequest.MAX_UDP_BYTES);
+                    query.pointerResponse("db.1.t1", DnsRequest.MAX_UDP_BYTES);
+                    query.errorResponse(DnsResponseCode.NXDOMAIN);
                 });
     }
 }

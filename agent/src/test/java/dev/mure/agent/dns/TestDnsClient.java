@@ -33,20 +33,20 @@ final class TestDnsClient implements AutoCloseable {
 
     private static final InetSocketAddress ANY = InetSocketAddress.createUnresolved("any", 1);
     private static final AtomicInteger NEXT_ID = new AtomicInteger();
-    private static final int TIMEOUT = 30_000;
+    private static final int TIMEOUT_MILLIS = 30_000;
 
     private final InetSocketAddress server;
-    private final InetAddress own;
+    private final InetAddress localAddress;
     private final DatagramSocket socket;
 
-    TestDnsClient(String own, InetSocketAddress server) throws IOException {
+    TestDnsClient(String localAddress, InetSocketAddress server) throws IOException {
         this.server = server;
-        this.own = InetAddress.ofLiteral(own);
-        socket = new DatagramSocket(new InetSocketAddress(this.own, 0));
-        socket.setSoTimeout(TIMEOUT);
+        this.localAddress = InetAddress.ofLiteral(localAddress);
+        socket = new DatagramSocket(new InetSocketAddress(this.localAddress, 0));
+        socket.setSoTimeout(TIMEOUT_MILLIS);
     }
 
-    static byte[] question(String name, DnsRecordType type) {
+    static byte[] encodeQuery(String name, DnsRecordType type) {
         EmbeddedChannel encoder = new EmbeddedChannel(new DatagramDnsQueryEncoder());
         encoder.writeOutbound(
                 new DatagramDnsQuery(ANY, ANY, NEXT_ID.incrementAndGet() & 0xFFFF).setRecursionDesired(true)
@@ -60,7 +60,7 @@ final class TestDnsClient implements AutoCloseable {
     }
 
     /** Decodes a response, which the caller must release. */
-    static DatagramDnsResponse read(byte[] response) {
+    static DatagramDnsResponse decode(byte[] response) {
         EmbeddedChannel decoder = new EmbeddedChannel(new DatagramDnsResponseDecoder());
         decoder.writeInbound(
                 new io.netty.channel.socket.DatagramPacket(Unpooled.wrappedBuffer(response), ANY, ANY));
@@ -69,21 +69,21 @@ final class TestDnsClient implements AutoCloseable {
 
     /** Returns a response's answer records as strings, or its response code if there are none. */
     static List<String> records(byte[] response) throws UnknownHostException {
-        DatagramDnsResponse read = read(response);
+        DatagramDnsResponse decoded = decode(response);
         List<String> records = new ArrayList<>();
-        for (int i = 0; i < read.count(DnsSection.ANSWER); i++) {
-            DnsRecord record = read.recordAt(DnsSection.ANSWER, i);
+        for (int i = 0; i < decoded.count(DnsSection.ANSWER); i++) {
+            DnsRecord record = decoded.recordAt(DnsSection.ANSWER, i);
             records.add(record.name() + " " + record.timeToLive() + " " + (record instanceof DnsPtrRecord host
                     ? host.hostname()
                     : InetAddress.getByAddress(ByteBufUtil.getBytes(((DnsRawRecord) record).content()))
                             .getHostAddress()));
         }
-        read.release();
-        return records.isEmpty() ? List.of(read.code().toString()) : records;
+        decoded.release();
+        return records.isEmpty() ? List.of(decoded.code().toString()) : records;
     }
 
-    void send(byte[] question) throws IOException {
-        socket.send(new DatagramPacket(question, question.length, server));
+    void send(byte[] query) throws IOException {
+        socket.send(new DatagramPacket(query, query.length, server));
     }
 
     byte[] receive() throws IOException {
@@ -93,36 +93,36 @@ final class TestDnsClient implements AutoCloseable {
     }
 
     /** True if a response has arrived. */
-    boolean hasHeard() throws IOException {
+    boolean hasResponse() throws IOException {
         socket.setSoTimeout(1);
         try {
             return receive().length > 0;
         } catch (SocketTimeoutException e) {
             return false;
         } finally {
-            socket.setSoTimeout(TIMEOUT);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
         }
     }
 
     /** Sends a query and returns its response, skipping late responses to earlier queries. */
-    byte[] ask(byte[] question) throws IOException {
-        send(question);
+    byte[] query(byte[] query) throws IOException {
+        send(query);
         while (true) {
-            byte[] answer = receive();
-            if (answer[0] == question[0] && answer[1] == question[1]) {
-                return answer;
+            byte[] response = receive();
+            if (response[0] == query[0] && response[1] == query[1]) {
+                return response;
             }
         }
     }
 
-    List<String> ask(String name, DnsRecordType type) throws IOException {
-        return records(ask(question(name, type)));
+    List<String> query(String name, DnsRecordType type) throws IOException {
+        return records(query(encodeQuery(name, type)));
     }
 
     /** Sends all messages over one connection, and returns the first response. */
-    byte[] askOverTcp(byte[]... messages) throws IOException {
-        try (Socket connection = new Socket(server.getAddress(), server.getPort(), own, 0)) {
-            connection.setSoTimeout(TIMEOUT);
+    byte[] queryOverTcp(byte[]... messages) throws IOException {
+        try (Socket connection = new Socket(server.getAddress(), server.getPort(), localAddress, 0)) {
+            connection.setSoTimeout(TIMEOUT_MILLIS);
             DataOutputStream out = new DataOutputStream(connection.getOutputStream());
             for (byte[] message : messages) {
                 out.writeShort(message.length);

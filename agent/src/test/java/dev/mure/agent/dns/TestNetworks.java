@@ -18,7 +18,7 @@ final class TestNetworks {
 
     private final Mesh.Builder mesh = Mesh.newBuilder().setSubnet("127.90.0.0/20");
     private final List<Route> routes = new ArrayList<>();
-    private final List<Assignment> ownTasks = new ArrayList<>();
+    private final List<Assignment> localTasks = new ArrayList<>();
 
     /** Adds a network whose id is its name. */
     TestNetworks network(String name, String subnet, boolean internal) {
@@ -32,8 +32,8 @@ final class TestNetworks {
         return this;
     }
 
-    TestNetworks ownTask(NetworkAddress... addresses) {
-        return ownTask("", addresses);
+    TestNetworks localTask(NetworkAddress... addresses) {
+        return localTask("", addresses);
     }
 
     /**
@@ -41,29 +41,29 @@ final class TestNetworks {
      *
      * @param nameServer the task's own name server; empty for the host's
      */
-    TestNetworks ownTask(String nameServer, NetworkAddress... addresses) {
+    TestNetworks localTask(String nameServer, NetworkAddress... addresses) {
         Assignment.Builder task = Assignment.newBuilder().addAllAddresses(List.of(addresses));
         if (!nameServer.isEmpty()) {
             task.getSpecBuilder().getContainerBuilder().getDnsBuilder().addNameservers(nameServer);
         }
-        ownTasks.add(task.build());
+        localTasks.add(task.build());
         return this;
     }
 
-    TestNetworks ownTaskOf(String service, NetworkAddress... addresses) {
-        ownTasks.add(Assignment.newBuilder().setServiceId(service).addAllAddresses(List.of(addresses)).build());
+    TestNetworks localTaskOf(String service, NetworkAddress... addresses) {
+        localTasks.add(Assignment.newBuilder().setServiceId(service).addAllAddresses(List.of(addresses)).build());
         return this;
     }
 
-    DnsTable names() {
-        return DnsTable.of(mesh.build(), routes, ownTasks);
+    DnsTable build() {
+        return DnsTable.of(mesh.build(), routes, localTasks);
     }
 
     static Route.Builder route(String service, RouteNetwork... networks) {
         return Route.newBuilder().setServiceId(service).setServiceName(service).addAllNetworks(List.of(networks));
     }
 
-    static RouteNetwork in(String network, String virtualIp, String... aliases) {
+    static RouteNetwork attachment(String network, String virtualIp, String... aliases) {
         return RouteNetwork.newBuilder().setNetworkId(network).setVirtualIp(virtualIp).addAllAliases(List.of(aliases))
                 .build();
     }
@@ -72,7 +72,7 @@ final class TestNetworks {
         return RouteTarget.newBuilder().setTaskId("t" + slot).setSlot(slot).addAllAddresses(List.of(addresses)).build();
     }
 
-    static NetworkAddress at(String network, String address) {
+    static NetworkAddress address(String network, String address) {
         return NetworkAddress.newBuilder().setNetworkId(network).setAddress(address).build();
     }
 }

@@ -33,25 +33,25 @@ class ContainerDnsTest {
         "{HostConfig: {NetworkMode: shop, Dns: ['192.0.2.9']}} | {NetworkMode: shop, Dns: ['192.0.2.9']}",
         "{HostConfig: {NetworkMode: local}} | {NetworkMode: local}",
         "{HostConfig: {NetworkMode: host}} | {NetworkMode: host}"})
-    void onlyAContainerInAnOverlayNetworkWithoutNameServersGetsTheAgent(String request, String host) {
+    void injectsDnsOnlyIntoOverlayContainersWithoutNameServers(String request, String expectedHostConfig) {
         JsonObject container = json(request);
 
         if (ContainerDns.isCandidate(container)) {
-            ContainerDns.add(container, ENGINE, () -> List.of("192.0.2.1"));
+            ContainerDns.inject(container, ENGINE, () -> List.of("192.0.2.1"));
         }
 
-        assertThat(container.get("HostConfig")).isEqualTo(json(host));
+        assertThat(container.get("HostConfig")).isEqualTo(json(expectedHostConfig));
     }
 
     @Test
-    void inspectingShowsWhatTheClientSent() {
+    void inspectHidesTheInjectedDnsSettings() {
         JsonObject container =
                 json("{HostConfig: {NetworkMode: shop, Dns: [], DnsOptions: [], Memory: 9007199254740993}}");
         String sent = container.toString();
-        ContainerDns.add(container, ENGINE, List::of);
-        String own = json("{HostConfig: {Dns: ['192.0.2.9'], DnsOptions: ['attempts:2']}}").toString();
+        ContainerDns.inject(container, ENGINE, List::of);
+        String customDns = json("{HostConfig: {Dns: ['192.0.2.9'], DnsOptions: ['attempts:2']}}").toString();
 
         assertThat(ContainerDns.hide(container.toString(), ENGINE)).isEqualToIgnoringNewLines(sent);
-        assertThat(ContainerDns.hide(own, ENGINE)).isEqualTo(own);
+        assertThat(ContainerDns.hide(customDns, ENGINE)).isEqualTo(customDns);
     }
 }

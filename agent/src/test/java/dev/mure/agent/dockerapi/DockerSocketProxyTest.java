@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class DockerSocketProxyTest {
 
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String STREAM = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n";
 
     @TempDir
@@ -64,7 +64,7 @@ class DockerSocketProxyTest {
     }
 
     @Test
-    void limitsTheHeadAsTheEngineDoes() throws IOException {
+    void limitsTheHeaderSizeLikeTheEngine() throws IOException {
         node.manager().on("GET /services", 200, "[]");
         assertThat(node.call("GET /services?" + "a".repeat(500_000))).endsWith("[]");
         try (SocketChannel client = node.send("GET /" + "a".repeat((1 << 20) + 1))) {
@@ -75,16 +75,16 @@ class DockerSocketProxyTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "DELETE /serv", "DELETE /services/web HTTP/1.1\r\n",
         "DELETE /services/web HTTP/1.1\r\nHost: a", "POST /services/create HTTP/1.1\r\nContent-Length: 9\r\n\r\n{}"})
-    void forwardsNothingOfAnIncompleteRequest(String half) throws IOException {
+    void forwardsNothingOfAnIncompleteRequest(String partial) throws IOException {
         StubBackend manager = node.manager();
-        try (SocketChannel client = node.send(half)) {
+        try (SocketChannel client = node.send(partial)) {
             assertThat(readAll(client.shutdownOutput())).doesNotContain("404");
         }
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
-    void saysWhichBackendIsMissing() throws IOException {
+    void reportsWhichBackendIsUnavailable() throws IOException {
         node.engine.close();
         assertThat(node.call("GET /images/json")).startsWith("HTTP/1.1 503 ")
                 .contains("{'message':'the container engine at " + directory.resolve("engine.sock"));
@@ -94,7 +94,7 @@ class DockerSocketProxyTest {
     }
 
     @Test
-    void tunnelsARequestUnchangedButForTheConnectionHeader() throws IOException {
+    void tunnelsARequestUnchangedExceptForTheConnectionHeader() throws IOException {
         String body = "3;x=y\r\nabc\r\n0\r\n\r\n";
         node.engine.on("POST /v1.41/build", call -> {
             call.send(STREAM + call.head() + readUntil(call.in(), "0\r\n\r\n"));
@@ -172,7 +172,7 @@ class DockerSocketProxyTest {
 
     /** The manager identifies a polling client by its connection. */
     @Test
-    void routesEachRequestOfAConnectionAndReusesTheManagers() throws IOException {
+    void routesEachRequestAndReusesTheManagerConnection() throws IOException {
         node.engine.on("GET /images/json", 200, "images");
         node.manager().on("GET /tasks", call -> call.reply(200, "#" + call.number()));
         String tasks = "GET /tasks HTTP/1.1\r\n\r\n";
@@ -214,7 +214,7 @@ class DockerSocketProxyTest {
 
     @ParameterizedTest
     @CsvSource({"1.41, 1.41", "1.9, 1.9", "1.52, 1.52", "1.100, " + ApiVersions.NEWEST, "'', " + ApiVersions.NEWEST})
-    void announcesTheVersionThatBothServe(String engine, String announced) {
+    void announcesTheHighestCommonApiVersion(String engine, String announced) {
         assertThat(SystemHandler.commonVersion(engine)).isEqualTo(announced);
     }
 
@@ -242,8 +242,8 @@ class DockerSocketProxyTest {
 
     @Test
     void timesOutEveryCallToTheManager(@TempDir Path other) throws IOException {
-        Duration brief = Duration.ofMillis(50);
-        try (ProxyFixture hanging = new ProxyFixture(other, new ProxyTimeouts(brief, brief, brief, NEVER, NEVER))) {
+        Duration shortTimeout = Duration.ofMillis(50);
+        try (ProxyFixture hanging = new ProxyFixture(other, new ProxyTimeouts(shortTimeout, shortTimeout, shortTimeout, NEVER, NEVER))) {
             hanging.engine.on("GET /info", 200, "{}").on("GET /events", 200, "");
             hanging.manager().on("*", StubBackend.Call::hang);
             assertThat(hanging.call("GET /_ping")).startsWith("HTTP/1.1 200 ").contains("Swarm: active/manager");
@@ -257,22 +257,22 @@ class DockerSocketProxyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /_ping", "GET /services", "GET /events", "POST /containers/c/attach"})
-    void freesTheSlotOfAClientThatLeaves(String request) throws IOException {
+    void freesTheSlotOfADisconnectedClient(String request) throws IOException {
         CompletableFuture<Void> finished = new CompletableFuture<>();
         // A silent container ignores the end of its input.
         node.engine.on("GET /events", call -> call.send(STREAM)).on("POST /containers/c/attach", _ -> finished.join());
         StubBackend manager = node.manager().on("*", StubBackend.Call::hang);
         try (SocketChannel _ = node.send(request + " HTTP/1.1\r\n\r\n")) {
-            await().atMost(LIMIT)
+            await().atMost(TIMEOUT)
                     .until(() -> manager.requests().contains(request) || node.engine.requests().contains(request));
             assertThat(node.proxy.clientCount()).isOne();
         }
-        await().atMost(LIMIT).until(() -> node.proxy.clientCount() == 0 && manager.openConnections() == 0);
+        await().atMost(TIMEOUT).until(() -> node.proxy.clientCount() == 0 && manager.openConnections() == 0);
         finished.complete(null);
     }
 
     @Test
-    void finishesRequestsButEndsEventsAndIdleConnectionsOnShutdown() throws Exception {
+    void finishesRequestsButClosesEventStreamsAndIdleConnectionsOnShutdown() throws Exception {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         node.engine.on("GET /events", call -> call.send(STREAM)).on("POST /containers/c/wait", call -> {
             call.send(STREAM);
@@ -292,7 +292,7 @@ class DockerSocketProxyTest {
             assertThat(readAll(events)).isEqualTo("0\r\n\r\n");
             assertThat(readAll(waiting)).isEqualTo("done");
         }
-        assertThat(Files.exists(directory.resolve(DockerSocket.NAME))).isTrue();
+        assertThat(Files.exists(directory.resolve(DockerSocket.FILE_NAME))).isTrue();
     }
 
     @ParameterizedTest

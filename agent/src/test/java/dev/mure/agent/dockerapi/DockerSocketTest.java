@@ -24,27 +24,27 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the handover of the socket between manually started agents, with a real holder process. */
 class DockerSocketTest {
 
-    private static final int NOBODY = 65_534;
+    private static final int NOBODY_UID = 65_534;
 
     @TempDir
     private Path directory;
 
     private Path path;
-    private ProcessHandle keeper;
+    private ProcessHandle holder;
 
     @BeforeEach
-    void startKeeper() throws IOException {
-        path = DockerSocket.open(directory, Map.of()).forContainer();
-        keeper = Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> ProcessHandle.current().children()
+    void startHolder() throws IOException {
+        path = DockerSocket.open(directory, Map.of()).pathForContainer();
+        holder = Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> ProcessHandle.current().children()
                 .filter(child -> child.info().arguments().map(List::of).orElse(List.of()).contains(path.toString())
                         && Files.exists(Path.of("/proc/" + child.pid() + "/fd/3")))
                 .findFirst(), Optional::isPresent).orElseThrow();
     }
 
     @AfterEach
-    void stopKeeper() {
-        List<ProcessHandle> sleepers = keeper.descendants().toList();
-        keeper.destroy();
+    void stopHolder() {
+        List<ProcessHandle> sleepers = holder.descendants().toList();
+        holder.destroy();
         sleepers.forEach(ProcessHandle::destroy);
     }
 
@@ -65,7 +65,7 @@ class DockerSocketTest {
 
     /** The holder's socket has the same path string, but the file now belongs to another socket. */
     @Test
-    void refusesASocketThatTheFileDoesNotLeadTo() throws IOException {
+    void rejectsASocketThatTheFileNoLongerRefersTo() throws IOException {
         Files.delete(path);
         try (ServerSocketChannel other = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             other.bind(UnixDomainSocketAddress.of(path));
@@ -74,16 +74,16 @@ class DockerSocketTest {
     }
 
     @Test
-    void refusesASocketOfAnotherUser() throws IOException {
+    void rejectsASocketOfAnotherUser() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "changing owners needs root");
-        Files.setAttribute(Path.of("/proc/" + keeper.pid() + "/fd/3"), "unix:uid", NOBODY);
+        Files.setAttribute(Path.of("/proc/" + holder.pid() + "/fd/3"), "unix:uid", NOBODY_UID);
         assertThat(SocketHolder.adopt(path)).isEmpty();
     }
 
     @Test
-    void refusesAFileOfAnotherUser() throws IOException {
+    void rejectsAFileOfAnotherUser() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "changing owners needs root");
-        Files.setAttribute(path, "unix:uid", NOBODY, LinkOption.NOFOLLOW_LINKS);
+        Files.setAttribute(path, "unix:uid", NOBODY_UID, LinkOption.NOFOLLOW_LINKS);
         assertThat(SocketHolder.adopt(path)).isEmpty();
     }
 }

@@ -36,7 +36,7 @@ class FileContentCacheTest {
         ContainerSpec.Builder container = ContainerSpec.newBuilder();
         container.addSecretsBuilder().setSecretId(id).setSecretName(id);
         try {
-            return !contents.of(order(container), "web.1.t1").isEmpty();
+            return !contents.filesFor(order(container), "web.1.t1").isEmpty();
         } catch (UnusableFileException e) {
             return false;
         }
@@ -44,38 +44,38 @@ class FileContentCacheTest {
 
     @Test
     void aSessionBeginsWithAllThatIsNeeded() {
-        contents.take(files("a", "b").setComplete(true).build());
-        contents.take(files("c").build());
-        contents.take(files("b").setComplete(true).setMore(true).build());
+        contents.apply(files("a", "b").setComplete(true).build());
+        contents.apply(files("c").build());
+        contents.apply(files("b").setComplete(true).setMore(true).build());
         assertThat(has("a")).isTrue();
-        contents.take(files("d").setMore(true).build());
-        contents.take(files().build());
+        contents.apply(files("d").setMore(true).build());
+        contents.apply(files().build());
         assertThat(has("a") || has("c")).isFalse();
         assertThat(has("b") && has("d")).isTrue();
     }
 
     @Test
     void forgetsWhatItIsToldToForget() {
-        contents.take(files("a").setComplete(true).build());
-        contents.take(Assignments.newBuilder().addFiles(FileContent.newBuilder().setId("a")).build());
+        contents.apply(files("a").setComplete(true).build());
+        contents.apply(Assignments.newBuilder().addFiles(FileContent.newBuilder().setId("a")).build());
         assertThat(has("a")).isFalse();
     }
 
     @Test
     void namesWhatIsMissingAndNeverTellsWhatItHas() throws Exception {
-        contents.take(files("a").setComplete(true).build());
+        contents.apply(files("a").setComplete(true).build());
         ContainerSpec.Builder container = ContainerSpec.newBuilder();
         container.addSecretsBuilder().setSecretId("a").setSecretName("db").getFileBuilder().setName("key");
-        TaskFile file = contents.of(order(container), "web.1.t1").getFirst();
+        TaskFile file = contents.filesFor(order(container), "web.1.t1").getFirst();
         assertThat(file.path()).contains("/run/secrets/key");
         assertThat(file).hasToString("secret db");
         container.addConfigsBuilder().setConfigId("b").setConfigName("site");
-        assertThatThrownBy(() -> contents.of(order(container), "web.1.t1")).hasMessage("config site was removed");
+        assertThatThrownBy(() -> contents.filesFor(order(container), "web.1.t1")).hasMessage("config site was removed");
     }
 
     @Test
     void fillsInTemplatesAndNoOthers() throws Exception {
-        contents.take(Assignments.newBuilder()
+        contents.apply(Assignments.newBuilder()
                 .addFiles(FileContent.newBuilder().setId("a").setData(ByteString.copyFromUtf8("{{.Task.ID}}")))
                 .addFiles(FileContent.newBuilder().setId("b").setData(ByteString.copyFromUtf8(
                         "{{.Task.Name}}@{{.Node.ID}} {{env \"PORT\"}} {{secret \"key\"}} {{.Service.Labels.team}}")))
@@ -86,10 +86,10 @@ class FileContentCacheTest {
         Assignment order = order(container).toBuilder()
                 .addServiceLabels(Label.newBuilder().setKey("team").setValue("x"))
                 .build();
-        assertThat(contents.of(order, "web.1.t1")).extracting(file -> file.content().toStringUtf8())
+        assertThat(contents.filesFor(order, "web.1.t1")).extracting(file -> file.content().toStringUtf8())
                 .containsExactly("{{.Task.ID}}", "web.1.t1@n1 2 {{.Task.ID}} x");
         container.clearSecrets();
-        assertThatThrownBy(() -> contents.of(order(container), "web.1.t1"))
+        assertThatThrownBy(() -> contents.filesFor(order(container), "web.1.t1"))
                 .hasMessage(
                         "config site is a template that can't be filled in: its service has no secret with the target"
                                 + " key");

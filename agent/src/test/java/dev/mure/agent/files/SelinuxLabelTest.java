@@ -19,7 +19,7 @@ class SelinuxLabelTest {
         Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "only root may label files");
         Path program = Files.createFile(directory.resolve("program"));
 
-        SelinuxLabel.put(program);
+        SelinuxLabel.apply(program);
 
         Process shown = new ProcessBuilder("stat", "--format", "%C", program.toString()).start();
         assertThat(new String(shown.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip())
@@ -28,7 +28,7 @@ class SelinuxLabelTest {
 
     @Test
     void aFileThatCantHaveItIsNamed() {
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> SelinuxLabel.put(Path.of("/nowhere/program")))
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> SelinuxLabel.apply(Path.of("/nowhere/program")))
                 .withMessageStartingWith("containers may not use /nowhere/program: chcon: ");
     }
 }

@@ -48,12 +48,12 @@ class ImageCleanupTest {
     void asksOnceWhenTheDiskIsFull() {
         Store store = new Store("a", "b", "c");
         ImageCleanup cleanup = new ImageCleanup(40, store, store);
-        cleanup.look();
-        assertThat(cleanup.asking()).isEmpty();
+        cleanup.selectCandidates();
+        assertThat(cleanup.takeCandidates()).isEmpty();
         store.images.add("d");
-        cleanup.look();
-        assertThat(cleanup.asking()).containsExactly("a", "b", "c", "d");
-        assertThat(cleanup.asking()).isEmpty();
+        cleanup.selectCandidates();
+        assertThat(cleanup.takeCandidates()).containsExactly("a", "b", "c", "d");
+        assertThat(cleanup.takeCandidates()).isEmpty();
     }
 
     @ParameterizedTest
@@ -69,9 +69,9 @@ class ImageCleanupTest {
         Store store = new Store("a", "b", "c");
         try (ImageCleanup cleanup = new ImageCleanup(20, store, store)) {
             cleanup.start();
-            await().until(() -> !cleanup.asking().isEmpty());
+            await().until(() -> !cleanup.takeCandidates().isEmpty());
             await().until(() -> {
-                cleanup.spare(List.of("b", "c"));
+                cleanup.onUnusedImages(List.of("b", "c"));
                 return store.pulled().equals(List.of("a"));
             });
         }
@@ -83,8 +83,8 @@ class ImageCleanupTest {
         ImageCleanup cleanup = new ImageCleanup(1, store, () -> {
             throw new IOException("no such disk");
         });
-        cleanup.look();
-        assertThat(cleanup.asking()).isEmpty();
+        cleanup.selectCandidates();
+        assertThat(cleanup.takeCandidates()).isEmpty();
         cleanup.remove(List.of("a"));
         assertThat(store.pulled()).containsExactly("a");
     }

@@ -31,37 +31,37 @@ class DataPathTest {
 
     @Test
     void aNodeHasAPartInNetworksIfThereHaveBeenAnyAndItHasANumber() {
-        assertThat(DataPath.concerns(new NetworkTable(Mesh.getDefaultInstance(), List.of()), "node1")).isFalse();
-        assertThat(DataPath.concerns(new NetworkTable(mesh(2), List.of()), "node3")).isFalse();
-        assertThat(DataPath.concerns(new NetworkTable(mesh(2), List.of()), "node2")).isTrue();
+        assertThat(DataPath.includesNode(new NetworkTable(Mesh.getDefaultInstance(), List.of()), "node1")).isFalse();
+        assertThat(DataPath.includesNode(new NetworkTable(mesh(2), List.of()), "node3")).isFalse();
+        assertThat(DataPath.includesNode(new NetworkTable(mesh(2), List.of()), "node2")).isTrue();
     }
 
     @Test
     void eachPeerHasItsPartOfEachNetworkThatReachesSoFar() {
         DataPath path = of(1, mesh(9, network(SHOP, "10.64.0.0/18"), network(BACK, "10.5.0.0/26")));
         assertThat(path.address()).isEqualTo("10.127.240.1");
-        assertThat(path.second()).isEqualTo("10.127.255.254");
+        assertThat(path.fallbackDnsAddress()).isEqualTo("10.127.255.254");
         assertThat(path.peers()).hasSize(8);
         assertThat(path.peers().getFirst())
                 .hasToString("Peer[key=MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDI=, place=192.0.2.2:7373,"
                         + " ranges=[10.127.240.2/32, 10.64.1.0/25, 10.5.0.16/29]]");
-        assertThat(path.peers().getLast().ranges()).hasToString("[10.127.240.9/32, 10.64.4.128/25]");
+        assertThat(path.peers().getLast().allowedIps()).hasToString("[10.127.240.9/32, 10.64.4.128/25]");
     }
 
     @Test
     void aNodeWithoutAKeyIsNoPeer() {
         Mesh mesh = mesh(3);
         Mesh broken = mesh.toBuilder().setNodes(1, mesh.getNodes(1).toBuilder().clearPublicKey()).build();
-        assertThat(of(1, broken).peers()).singleElement().extracting(Peer::place).isEqualTo("192.0.2.3:7373");
+        assertThat(of(1, broken).peers()).singleElement().extracting(Peer::endpoint).isEqualTo("192.0.2.3:7373");
     }
 
     @Test
     void routesDontDependOnHowManyNodesThereAre() {
         Mesh few = mesh(2, network(SHOP, "10.64.0.0/18"));
-        assertThat(of(1, few).ways()).map(way -> way.to() + " " + way.device() + " " + way.source()).containsExactly(
+        assertThat(of(1, few).routes()).map(way -> way.destination() + " " + way.device() + " " + way.source()).containsExactly(
                 "10.127.240.0/20 mure-wg 10.127.240.1", "10.64.0.0/19 mure-wg 10.127.240.1",
                 "10.64.32.0/19 mure-wg 10.127.240.1");
-        assertThat(of(1, mesh(100, network(SHOP, "10.64.0.0/18"))).ways()).isEqualTo(of(1, few).ways());
+        assertThat(of(1, mesh(100, network(SHOP, "10.64.0.0/18"))).routes()).isEqualTo(of(1, few).routes());
     }
 
     @Test
@@ -70,7 +70,7 @@ class DataPathTest {
                 network(SHOP, "10.64.0.0/18", Network.newBuilder().setAttachable(true)))).bridges();
         assertThat(bridges).map(Bridge::device).containsExactly("mure-back567890", "mure-shop567890");
         assertThat(bridges).map(Bridge::gateway).containsExactly("10.64.65.1", "10.64.1.1");
-        assertThat(bridges).map(bridge -> bridge.given().toString()).containsExactly("10.64.65.1/32", "10.64.1.0/26");
+        assertThat(bridges).map(bridge -> bridge.dynamicRange().toString()).containsExactly("10.64.65.1/32", "10.64.1.0/26");
     }
 
     /** What somebody wants, and what becomes of it where the mesh takes 1420 bytes. */
@@ -87,7 +87,7 @@ class DataPathTest {
     void aNodeWithTooHighANumberReachesANetworkButHasNoPartOfIt() {
         DataPath path = of(8, mesh(8, network(BACK, "10.5.0.0/26")));
         assertThat(path.bridges()).isEmpty();
-        assertThat(path.ways()).hasSize(3);
+        assertThat(path.routes()).hasSize(3);
     }
 
     /** Each service as it is told, and what becomes of a packet to its address. */
@@ -122,9 +122,9 @@ class DataPathTest {
         Route web = route(SHOP, "10.64.0.5", "10.64.0.200");
         NetworkTable table = new NetworkTable(mesh, List.of(web));
         Route published = web.toBuilder().addPorts(IngressPort.newBuilder().setPublishedPort(80)).build();
-        assertThat(table.saysTheSame(new NetworkTable(mesh, List.of(published, Route.getDefaultInstance())))).isTrue();
-        assertThat(table.saysTheSame(new NetworkTable(mesh, List.of()))).isFalse();
-        assertThat(table.saysTheSame(new NetworkTable(mesh(2), List.of(web)))).isFalse();
+        assertThat(table.isEquivalentTo(new NetworkTable(mesh, List.of(published, Route.getDefaultInstance())))).isTrue();
+        assertThat(table.isEquivalentTo(new NetworkTable(mesh, List.of()))).isFalse();
+        assertThat(table.isEquivalentTo(new NetworkTable(mesh(2), List.of(web)))).isFalse();
     }
 
     @Test
@@ -150,7 +150,7 @@ class DataPathTest {
                 [{"dst": "10.64.3.0/24", "dev": "eth1"}]""";
         DataPath path = DataPath.of(new NetworkTable(mesh, List.of(route(SHOP, "10.64.0.5", "10.64.0.200"))), "node1",
                 "mure-wg", HostNetworkState.parse("[]", lan));
-        assertThat(path.refused()).containsEntry(SHOP, "10.64.0.0/18 overlaps 10.64.3.0/24 (eth1)")
+        assertThat(path.rejected()).containsEntry(SHOP, "10.64.0.0/18 overlaps 10.64.3.0/24 (eth1)")
                 .containsEntry(BACK, "its range none is none");
         assertThat(path.bridges()).isEmpty();
         assertThat(path.firewall()).doesNotContain("10.64.");

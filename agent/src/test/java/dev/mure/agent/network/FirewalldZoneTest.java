@@ -16,24 +16,24 @@ class FirewalldZoneTest {
     @Test
     void interfacesAreInAZoneAgainAfterEachReload() throws Exception {
         machine.rules = "table inet firewalld { # progname firewalld\n\tflags owner,persist\n}\n";
-        zone.enter();
+        zone.addInterfaces();
         assertThat(machine.calls).containsExactly("--zone=trusted --change-interface=mure-wg",
                 "--zone=trusted --change-interface=mure-ports");
 
         machine.calls.clear();
         machine.rules = "\t\tiifname \"mure-wg\" jump filter_IN_trusted_to_HOST\n";
-        zone.enter();
+        zone.addInterfaces();
         assertThat(machine.calls).containsExactly("--zone=trusted --change-interface=mure-ports");
 
         machine.calls.clear();
-        zone.leave();
+        zone.removeInterfaces();
         assertThat(machine.calls).containsExactly("--zone=trusted --remove-interface=mure-wg");
     }
 
     @Test
     void firewalldThatDoesNotRunIsLeftAlone() throws Exception {
-        zone.enter();
-        zone.leave();
+        zone.addInterfaces();
+        zone.removeInterfaces();
         assertThat(machine.calls).isEmpty();
     }
 
@@ -55,7 +55,7 @@ class FirewalldZoneTest {
         }
 
         @Override
-        public boolean has(String program) {
+        public boolean isInstalled(String program) {
             return true;
         }
     }

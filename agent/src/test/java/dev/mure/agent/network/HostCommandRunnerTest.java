@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class HostCommandRunnerTest {
 
-    private final CommandRunner commands = HostCommandRunner.ofThisMachine();
+    private final CommandRunner commands = HostCommandRunner.onHost();
 
     @Test
     void giveInputAndTakeOutput() throws Exception {

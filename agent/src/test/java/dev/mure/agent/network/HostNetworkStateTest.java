@@ -43,9 +43,9 @@ class HostNetworkStateTest {
 
     @Test
     void rangesOfOthersAreWhatTheMachineReachesWithoutUs() throws IOException {
-        assertThat(machine().foreign()).map(way -> way.to() + " " + way.device()).containsExactly("192.0.2.0/24 eth0",
+        assertThat(machine().foreignRoutes()).map(way -> way.destination() + " " + way.device()).containsExactly("192.0.2.0/24 eth0",
                 "198.51.100.0/24 eth1", "172.17.0.0/16 docker0", "100.64.0.7/32 tailscale0");
-        assertThat(machine().ownAddresses()).contains("192.0.2.1", "198.51.100.1").doesNotContain("10.64.0.129");
+        assertThat(machine().hostAddresses()).contains("192.0.2.1", "198.51.100.1").doesNotContain("10.64.0.129");
     }
 
     @Test
@@ -61,7 +61,7 @@ class HostNetworkStateTest {
         NetworkTable table = new NetworkTable(SampleNetworkTables.mesh(2,
                 SampleNetworkTables.network(SampleNetworkTables.SHOP, "10.64.0.0/18", Network.newBuilder())), List.of());
         DataPath path = DataPath.of(table, "node1", "mure-wg", machine());
-        assertThat(KernelConfigurator.changes(path, path.bridges(), machine(), "mure-wg")).containsExactly(
+        assertThat(KernelConfigurator.ipCommands(path, path.bridges(), machine(), "mure-wg")).containsExactly(
                 "route replace 10.127.240.0/20 dev mure-wg src 10.127.240.1",
                 "route replace 10.64.32.0/19 dev mure-wg src 10.127.240.1",
                 "route replace 10.64.0.128/25 dev mure-shop567890 src 10.64.0.129",

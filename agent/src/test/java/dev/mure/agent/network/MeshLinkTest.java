@@ -19,7 +19,7 @@ class MeshLinkTest {
     /** Else the interface would lose its key and all peers with an agent that is killed right then. */
     @Test
     void configuresNothingWhenTheAgentDiesBeforeItHasSaidAll() throws Exception {
-        assertThat(configured("[Interface]\nListenPort = 1\n" + MeshLink.COMPLETE))
+        assertThat(configured("[Interface]\nListenPort = 1\n" + MeshLink.END_MARKER))
                 .startsWith("[Interface]\nListenPort = 1\n");
         assertThat(configured("")).isEqualTo("nothing");
         assertThat(configured("[Interface]\n")).isEqualTo("nothing");
@@ -32,7 +32,7 @@ class MeshLinkTest {
         Path wg = directory.resolve("wg");
         Files.writeString(wg, "#!/bin/sh\ncat \"$3\" >" + got + "\n");
         Files.setPosixFilePermissions(wg, PosixFilePermissions.fromString("rwx------"));
-        ProcessBuilder shell = new ProcessBuilder("sh", "-c", MeshLink.SYNC, "mure-test");
+        ProcessBuilder shell = new ProcessBuilder("sh", "-c", MeshLink.SYNC_SCRIPT, "mure-test");
         shell.environment().merge("PATH", directory.toString(), (path, own) -> own + ":" + path);
         Process process = shell.start();
         try (OutputStream input = process.getOutputStream()) {

@@ -32,7 +32,7 @@ class NetworkCapabilityProbeTest {
         write("proc/self/status", "Name:\tjava\nCapEff:\t" + rights + "\n");
         write("proc/sys/kernel/osrelease", "6.1\n");
         write(file, "kernel/drivers/net/wireguard/wireguard.ko.xz: \n");
-        assertThat(new NetworkCapabilityProbe(root, new Programs(List.of(programs.split(" ", -1)))).trouble().orElse(null))
+        assertThat(new NetworkCapabilityProbe(root, new Programs(List.of(programs.split(" ", -1)))).findProblem().orElse(null))
                 .isEqualTo(trouble);
     }
 
@@ -44,12 +44,12 @@ class NetworkCapabilityProbeTest {
         Programs machine = new Programs(List.of("ip", "nft", "wg"));
         NetworkCapabilityProbe abilities = new NetworkCapabilityProbe(root, machine);
         machine.refusal = "nft: /dev/stdin:11:43-50: Error: concatenated types not supported in interval sets";
-        assertThat(abilities.trouble())
+        assertThat(abilities.findProblem())
                 .contains("the kernel or nftables is too old for the rules of networks: " + machine.refusal);
         machine.refusal = "";
-        assertThat(abilities.trouble()).isEmpty();
+        assertThat(abilities.findProblem()).isEmpty();
         machine.refusal = "not asked any more";
-        assertThat(abilities.trouble()).isEmpty();
+        assertThat(abilities.findProblem()).isEmpty();
     }
 
     private void write(String file, String content) throws IOException {
@@ -77,7 +77,7 @@ class NetworkCapabilityProbeTest {
         }
 
         @Override
-        public boolean has(String program) {
+        public boolean isInstalled(String program) {
             return present.contains(program);
         }
     }

@@ -123,7 +123,7 @@ class NodeNetworksTest {
         assertThat(lan.host(3).networks().join(BACK, SOON)).isEqualTo("back");
         lan.host(3).serve("back3", "back", BACK3);
         for (TestHost host : lan.hosts()) {
-            host.networks().changed();
+            host.networks().onContainersChanged();
         }
     }
 
@@ -156,7 +156,7 @@ class NodeNetworksTest {
     }
 
     private static void follow(TestHost host, NetworkTable table) throws Exception {
-        host.networks().follow(table).get(SOON.toSeconds(), TimeUnit.SECONDS);
+        host.networks().apply(table).get(SOON.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test
@@ -269,7 +269,7 @@ class NodeNetworksTest {
         String _ = host.run("iptables", "-I", "INPUT", "-i", "eth0", "-j", "ACCEPT");
         try {
             String _ = host.run(firewall.split(" ", -1));
-            host.networks().changed();
+            host.networks().onContainersChanged();
             await().atMost(SOON).until(() -> host.ask("shop2", "10.127.240.2", 53).isPresent());
             assertThat(host.ask("shop2", host.address(), 53)).as("all else").isEmpty();
         } finally {
@@ -337,7 +337,7 @@ class NodeNetworksTest {
             assertThat(second.membership().getTrouble())
                     .isEqualTo("another agent of this machine has the interface " + lan.host(1).device());
             assertThat(second.isInMesh()).as("before it knows of one").isFalse();
-            assertThat(second.follow(new NetworkTable(mesh, List.of()))).isNotDone();
+            assertThat(second.apply(new NetworkTable(mesh, List.of()))).isNotDone();
             assertThat(second.isInMesh()).as("what is there needs not be its own").isTrue();
         }
         assertThat(lan.host(1).ask("shop1", WEB)).isPresent();
@@ -348,10 +348,10 @@ class NodeNetworksTest {
         TestHost host = lan.host(3);
         assertThat(host.ask("back3", BACK2)).isPresent();
         host.move(host.address(), "192.168.77.33");
-        host.networks().changed();
+        host.networks().onContainersChanged();
         await().atMost(SOON).until(() -> lan.host(2).ask("back2", BACK3).isPresent());
         host.move("192.168.77.33", host.address());
-        host.networks().changed();
+        host.networks().onContainersChanged();
         await().atMost(SOON).until(() -> lan.host(2).ask("back2", BACK3).isPresent());
     }
 
@@ -360,7 +360,7 @@ class NodeNetworksTest {
     void aWayMayTakeSmallerPacketsThanBefore() throws Exception {
         TestHost host = lan.host(3);
         String _ = host.run("ip", "link", "set", "eth0", "mtu", "1300");
-        host.networks().changed();
+        host.networks().onContainersChanged();
         await().atMost(SOON).until(() -> host.run("ip", "link", "show", host.device()).contains("mtu 1220"));
         assertThat(host.download("back3", BACK2)).isEqualTo(TestHost.LARGE);
         assertThat(lan.host(2).download("back2", BACK3)).isEqualTo(TestHost.LARGE);

@@ -3,7 +3,7 @@ package dev.mure.agent.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.network.PortFirewall.Port;
-import dev.mure.agent.network.PortFirewall.Way;
+import dev.mure.agent.network.PortFirewall.Forward;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mesh;
@@ -32,12 +32,12 @@ class PortFirewallTest {
     private static final PortLocator PLACES = new PortLocator() {
 
         @Override
-        public Optional<InetSocketAddress> of(String task, IngressPort port) {
+        public Optional<InetSocketAddress> taskAddress(String task, IngressPort port) {
             return Optional.of(new InetSocketAddress("172.17.0." + (2 + task.charAt(4) - '0'), port.getTargetPort()));
         }
 
         @Override
-        public List<InetAddress> ownAddresses(String text) {
+        public List<InetAddress> hostAddresses(String text) {
             return text.isEmpty() || text.equals("eth0")
                     ? List.of(InetAddress.ofLiteral("192.0.2.1"), InetAddress.ofLiteral("2001:db8::1"))
                     : List.of();
@@ -58,39 +58,39 @@ class PortFirewallTest {
                 PLACES);
     }
 
-    private static Way way(int port, boolean seen, String... addresses) {
-        return new Way(List.of(addresses), port, seen);
+    private static Forward way(int port, boolean seen, String... addresses) {
+        return new Forward(List.of(addresses), port, seen);
     }
 
     @Test
     void ownTasksComeFirst() throws InterruptedException {
-        assertThat(of(true, WEB, "node1", "node2", "node1").ways())
+        assertThat(of(true, WEB, "node1", "node2", "node1").forwards())
                 .isEqualTo(Map.of(TCP, way(80, false, "172.17.0.2", "172.17.0.4")));
-        assertThat(of(true, DATAGRAMS, "node1").ways()).isEqualTo(Map.of(UDP, way(80, false, "172.17.0.2")));
+        assertThat(of(true, DATAGRAMS, "node1").forwards()).isEqualTo(Map.of(UDP, way(80, false, "172.17.0.2")));
     }
 
     @Test
     void otherNodesPassOnWhatHasNoTaskHere() throws InterruptedException {
-        Way others = way(8080, false, "10.127.240.2", "10.127.240.3");
-        assertThat(of(true, WEB, "node2", "node3").ways()).isEqualTo(Map.of(TCP, others));
-        assertThat(of(true, DATAGRAMS, "node2", "node3").ways()).isEqualTo(Map.of(UDP, others));
-        assertThat(of(false, WEB, "node2", "node3").ways()).isEmpty();
+        Forward others = way(8080, false, "10.127.240.2", "10.127.240.3");
+        assertThat(of(true, WEB, "node2", "node3").forwards()).isEqualTo(Map.of(TCP, others));
+        assertThat(of(true, DATAGRAMS, "node2", "node3").forwards()).isEqualTo(Map.of(UDP, others));
+        assertThat(of(false, WEB, "node2", "node3").forwards()).isEmpty();
     }
 
     @Test
     void kernelsOfNodesThatAreAwayAreTheLastResort() throws InterruptedException {
         RouteTarget.Builder task = RouteTarget.newBuilder().setTaskId("task0");
         Route.Builder route = Route.newBuilder().setServiceId("web").addPorts(WEB).addAway(task.setNodeId("node2"));
-        assertThat(of(true, route.build()).ways()).isEqualTo(Map.of(TCP, way(8080, false, "10.127.240.2")));
-        assertThat(of(true, route.addTargets(task.setNodeId("node3")).build()).ways())
+        assertThat(of(true, route.build()).forwards()).isEqualTo(Map.of(TCP, way(8080, false, "10.127.240.2")));
+        assertThat(of(true, route.addTargets(task.setNodeId("node3")).build()).forwards())
                 .isEqualTo(Map.of(TCP, way(8080, false, "10.127.240.3")));
     }
 
     @Test
     void whoSeesCallersGetsThemFromItsOwnNodeOnly() throws InterruptedException {
-        assertThat(of(true, SEEN, "node1").ways()).isEqualTo(Map.of(TCP, way(80, true, "172.17.0.2")));
-        assertThat(of(true, SEEN, "node2").ways()).isEmpty();
-        assertThat(of(true, SEEN, "node2").answers()).isTrue();
+        assertThat(of(true, SEEN, "node1").forwards()).isEqualTo(Map.of(TCP, way(80, true, "172.17.0.2")));
+        assertThat(of(true, SEEN, "node2").forwards()).isEmpty();
+        assertThat(of(true, SEEN, "node2").returnPath()).isTrue();
     }
 
     @Test
@@ -98,9 +98,9 @@ class PortFirewallTest {
         assertThat(of(true, WEB, "node1").open()).isEqualTo(Map.of(TCP, List.of()));
         PortFirewall inOnePlace = of(true, WEB.toBuilder().setOnlyAt("eth0").build(), "node1");
         assertThat(inOnePlace.open()).isEqualTo(Map.of(TCP, List.of("192.0.2.1")));
-        assertThat(inOnePlace.ways()).isEqualTo(Map.of(TCP, way(80, false, "172.17.0.2")));
-        assertThat(inOnePlace.text()).contains("elements = { 192.0.2.1 . tcp . 8080 }");
-        assertThat(of(true, WEB.toBuilder().setOnlyAt("eth0").build(), "node2").ways())
+        assertThat(inOnePlace.forwards()).isEqualTo(Map.of(TCP, way(80, false, "172.17.0.2")));
+        assertThat(inOnePlace.render()).contains("elements = { 192.0.2.1 . tcp . 8080 }");
+        assertThat(of(true, WEB.toBuilder().setOnlyAt("eth0").build(), "node2").forwards())
                 .as("other nodes don't take it from here")
                 .isEmpty();
         assertThat(of(true, WEB.toBuilder().setOnlyAt("eth1").build(), "node1")).isEqualTo(PortFirewall.NONE);
@@ -110,20 +110,20 @@ class PortFirewallTest {
     void whereAgentsAnswerForNamesNoServiceDoes() throws InterruptedException {
         IngressPort names = DATAGRAMS.toBuilder().setPublishedPort(53).build();
         assertThat(of(true, names, "node2").open()).isEqualTo(Map.of(new Port(Protocol.UDP, 53), List.of("192.0.2.1")));
-        assertThat(of(true, names, "node2").ways()).isEmpty();
+        assertThat(of(true, names, "node2").forwards()).isEmpty();
     }
 
     @Test
     void clientsOfEachPortAreHeldForAWhile() throws InterruptedException {
-        assertThat(of(true, WEB).text())
+        assertThat(of(true, WEB).render())
                 .contains("table inet mure_ports {\n", "elements = { 8080 timeout 60s }")
                 .doesNotContain("chain answers", "table ip mure_ports {");
-        assertThat(of(true, DATAGRAMS).text()).doesNotContain("timeout 60s");
+        assertThat(of(true, DATAGRAMS).render()).doesNotContain("timeout 60s");
     }
 
     @Test
     void answersComeBackAlsoWhereNoPortIsOpen() {
-        assertThat(new PortFirewall(new TreeMap<>(), new TreeMap<>(), true).text()).doesNotContain("elements")
+        assertThat(new PortFirewall(new TreeMap<>(), new TreeMap<>(), true).render()).doesNotContain("elements")
                 .contains("chain answers", "socket transparent 1 meta mark set meta mark | 0x4000000");
     }
 }

@@ -50,12 +50,12 @@ class PortRulesTest {
     private static final PortLocator PLACES = new PortLocator() {
 
         @Override
-        public Optional<InetSocketAddress> of(String taskId, IngressPort port) {
+        public Optional<InetSocketAddress> taskAddress(String taskId, IngressPort port) {
             return Optional.of(new InetSocketAddress(TASK, port.getTargetPort()));
         }
 
         @Override
-        public List<InetAddress> ownAddresses(String text) {
+        public List<InetAddress> hostAddresses(String text) {
             return List.of(InetAddress.ofLiteral(text.isEmpty() ? host.address() : text));
         }
     };
@@ -95,15 +95,15 @@ class PortRulesTest {
                 "tcp-reset");
         List<String> before = host.traces();
         try (PortRules rules = rules()) {
-            rules.follow(routes(port(53), port(8080), port(8081).setClientAddressKept(true), port(8082),
+            rules.applyRoutes(routes(port(53), port(8080), port(8081).setClientAddressKept(true), port(8082),
                     port(8083).setOnlyAt(host.address()), port(8084).setOnlyAt("192.0.2.1"),
                     port(8085).setProtocol(PortConfig.Protocol.UDP)));
             awaitAnswer(8080, "10.9.1.1");
             // As systemd-networkd does it when it starts.
-            int mended = rules.mended();
+            int mended = rules.repairCount();
             String _ = host.run("ip", "rule", "del", "priority", "7373");
             String _ = host.run("ip", "route", "flush", "table", "7373");
-            await().atMost(SOON).until(() -> rules.mended() > mended);
+            await().atMost(SOON).until(() -> rules.repairCount() > mended);
             assertThat(host.run("ip", "rule", "show", "priority", "7373")).contains("lookup 7373");
             assertThat(host.run("ip", "route", "show", "table", "7373")).contains("local default");
             // New connections go past whoever listens, before it ends to do so.

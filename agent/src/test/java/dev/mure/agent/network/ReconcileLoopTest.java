@@ -22,10 +22,10 @@ class ReconcileLoopTest {
             begun.release();
             goOn.acquire();
         })) {
-            CompletableFuture<Void> first = rounds.next();
+            CompletableFuture<Void> first = rounds.nextPass();
             assertThat(begun.tryAcquire(SOON, TimeUnit.SECONDS)).isTrue();
-            CompletableFuture<Void> second = rounds.next();
-            CompletableFuture<Void> third = rounds.next();
+            CompletableFuture<Void> second = rounds.nextPass();
+            CompletableFuture<Void> third = rounds.nextPass();
             goOn.release();
             first.get(SOON, TimeUnit.SECONDS);
             assertThat(begun.tryAcquire(SOON, TimeUnit.SECONDS)).isTrue();
@@ -46,7 +46,7 @@ class ReconcileLoopTest {
                 default -> {}
             }
         })) {
-            rounds.next().get(SOON, TimeUnit.SECONDS);
+            rounds.nextPass().get(SOON, TimeUnit.SECONDS);
             assertThat(attempts).hasValue(3);
         }
     }

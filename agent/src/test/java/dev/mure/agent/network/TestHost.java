@@ -283,7 +283,7 @@ final class TestHost {
         }
         var _ = exec(List.of("ip", "-n", namespace, "link", "del", device));
         MeshLock lock = MeshLock.of(device);
-        if (lock.take()) {
+        if (lock.tryAcquire()) {
             lock.remove();
         }
         for (String mount : Files.readAllLines(Path.of("/proc/self/mounts")).reversed()) {

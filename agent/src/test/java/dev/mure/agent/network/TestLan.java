@@ -52,7 +52,7 @@ final class TestLan {
     private static Optional<String> obstacle() {
         return System.getProperty("user.name").equals("root")
                 ? PROGRAMS.stream()
-                        .filter(program -> !HostCommandRunner.ofThisMachine().has(program))
+                        .filter(program -> !HostCommandRunner.onHost().isInstalled(program))
                         .findFirst()
                         .map(missing -> missing + " is not installed")
                 : Optional.of("not root");

@@ -31,10 +31,10 @@ class RouteAssemblerTest {
 
     @Test
     void targetsStayUnlessTheyAreRemoved() {
-        book.take(Routes.newBuilder().setComplete(true)
+        book.accept(Routes.newBuilder().setComplete(true)
                 .addChanged(route("a", 80).addAllTargets(List.of(target(1, "n1"), target(2, "n1"), target(3, "n1"))))
                 .build());
-        book.take(Routes.newBuilder().addChanged(route("a", 81).setTargetChanges(TargetChanges.newBuilder()
+        book.accept(Routes.newBuilder().addChanged(route("a", 81).setTargetChanges(TargetChanges.newBuilder()
                 .addRemovedTaskIds("t1").addRemovedTaskIds("t2").addAdded(target(1, "moved")))).build());
 
         assertThat(told.get().services().values())
@@ -49,17 +49,17 @@ class RouteAssemblerTest {
     @Test
     void aCompleteListCountsWhenItHasComeWhole() {
         assertThat(ports(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
-        assertThat(book.take(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
+        assertThat(book.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
                 .isEmpty();
         assertThat(ports(Routes.newBuilder().addChanged(route("c", 82)))).containsExactlyInAnyOrder(81, 82);
     }
 
     @Test
     void aSessionThatBrokeOffLeavesNothing() {
-        book.take(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("a", 80))
+        book.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("a", 80))
                 .addRemovedNodeIds("n1").build());
         assertThat(book
-                .take(Routes.newBuilder().setComplete(true).addChanged(route("b", 81)).addRemovedNodeIds("n2").build()))
+                .accept(Routes.newBuilder().setComplete(true).addChanged(route("b", 81)).addRemovedNodeIds("n2").build()))
                 .isPresent();
         assertThat(told.get().services()).containsOnlyKeys("b");
         assertThat(told.get().removedNodes()).containsExactly("n2");
@@ -77,14 +77,14 @@ class RouteAssemblerTest {
     void routesAreTakenWhenAllGoByThem() {
         CompletableFuture<Void> slow = new CompletableFuture<>();
         CompletableFuture<Void> taken = new RouteAssembler(_ -> CompletableFuture.allOf(), _ -> slow)
-                .take(Routes.getDefaultInstance()).orElseThrow();
+                .accept(Routes.getDefaultInstance()).orElseThrow();
         assertThat(taken).isNotDone();
         slow.complete(null);
         assertThat(taken).isDone();
     }
 
     private List<Integer> ports(Routes.Builder routes) {
-        assertThat(book.take(routes.build())).isPresent();
+        assertThat(book.accept(routes.build())).isPresent();
         return told.get().services().values().stream().map(route -> route.getPorts(0).getPublishedPort()).toList();
     }
 
@@ -94,9 +94,9 @@ class RouteAssemblerTest {
 
     @Test
     void startingTasksStayUnlessTheyAreRemoved() {
-        book.take(Routes.newBuilder().setComplete(true)
+        book.accept(Routes.newBuilder().setComplete(true)
                 .addChanged(route("a", 80).addStarting(target(1, "")).addStarting(target(2, ""))).build());
-        book.take(Routes.newBuilder().addChanged(route("a", 80)
+        book.accept(Routes.newBuilder().addChanged(route("a", 80)
                 .setTargetChanges(TargetChanges.newBuilder().addAdded(target(1, "n1")))
                 .setStartingChanges(TargetChanges.newBuilder().addRemovedTaskIds("t1"))).build());
 

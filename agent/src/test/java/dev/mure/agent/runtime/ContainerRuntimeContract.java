@@ -84,7 +84,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         ContainerRequest request = request("exit 0", ContainerSpec.newBuilder());
         ExistingContainer first = runtime.prepare(scope, request);
         assertThat(runtime.prepare(scope, request)).isEqualTo(first);
-        assertThat(runtime.inventory(scope)).containsExactly(first);
+        assertThat(runtime.listContainers(scope)).containsExactly(first);
     }
 
     @Test
@@ -242,7 +242,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
         runtime = opened(scope);
 
-        assertThat(runtime.inventory(scope)).singleElement().satisfies(held -> {
+        assertThat(runtime.listContainers(scope)).singleElement().satisfies(held -> {
             assertThat(held.container()).isEqualTo(container);
             assertThat(held.state()).isInstanceOf(ContainerState.Running.class);
         });
@@ -260,7 +260,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
         await().atMost(SOON).untilAsserted(() -> {
             runtime = opened(scope);
-            assertThat(runtime.inventory(scope))
+            assertThat(runtime.listContainers(scope))
                     .containsExactly(new ExistingContainer(container, new ContainerState.Exited(5, "")));
         });
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(5, ""));
@@ -274,17 +274,17 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
         for (NodeScope other : List.of(neighbour, stranger)) {
             ContainerRuntime theirs = opened(other);
-            assertThat(theirs.inventory(other)).isEmpty();
+            assertThat(theirs.listContainers(other)).isEmpty();
             assertThat(theirs.find(other, container.taskId())).isEmpty();
         }
-        assertThat(runtime.inventory(scope)).hasSize(1);
+        assertThat(runtime.listContainers(scope)).hasSize(1);
     }
 
     @Test
     void removeTakesARunningContainerAway() throws Exception {
         ContainerRef container = start(UNTIL_TOLD);
         runtime.remove(container);
-        assertThat(runtime.inventory(scope)).isEmpty();
+        assertThat(runtime.listContainers(scope)).isEmpty();
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Absent());
     }
 

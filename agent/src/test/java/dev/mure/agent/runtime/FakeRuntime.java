@@ -159,7 +159,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public synchronized List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException {
+    public synchronized List<ExistingContainer> listContainers(NodeScope scope) throws ContainerRuntimeException {
         failIfTold("inventory");
         List<ExistingContainer> held = new ArrayList<>();
         containers.forEach((taskId, fake) -> {
@@ -172,7 +172,7 @@ public final class FakeRuntime implements ContainerRuntime {
 
     /** Each has the volume {@code data}. */
     @Override
-    public synchronized List<NeighbourContainer> neighbours(NodeScope own) {
+    public synchronized List<NeighbourContainer> listNeighbours(NodeScope own) {
         List<NeighbourContainer> found = new ArrayList<>();
         containers.forEach((taskId, fake) -> {
             if (fake.scope.clusterId().equals(own.clusterId()) && !fake.scope.equals(own)) {
@@ -184,13 +184,13 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
+    public void removeNeighbour(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
         enter("clear " + container.container().taskId());
         remove(container.container());
     }
 
     @Override
-    public List<String> volumes() {
+    public List<String> listVolumes() {
         return List.of("data", "other");
     }
 
@@ -221,12 +221,12 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public UsageSample measure(List<ContainerRef> running, Duration limit) {
+    public UsageSample sampleUsage(List<ContainerRef> running, Duration limit) {
         return new UsageSample(Map.of(), "these containers use nothing");
     }
 
     @Override
-    public synchronized Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
+    public synchronized Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration limit)
             throws ContainerRuntimeException {
         calls.add("look up " + image);
         ContainerRuntimeException failure = failures.get("look up " + image);

@@ -33,7 +33,7 @@ class LogCursorTest {
     private static List<LogLine> read(LogCursor cursor, List<LogLine> pieces) {
         List<LogLine> lines = new ArrayList<>();
         pieces.forEach(piece -> cursor.next(piece).ifPresent(lines::add));
-        lines.addAll(cursor.rest());
+        lines.addAll(cursor.flush());
         return lines;
     }
 
@@ -95,6 +95,6 @@ class LogCursorTest {
         List<LogLine> pieces = pieces("5 a\n6 b/\n6 c\n1 d\n");
         LogTail tail = new LogTail(lines);
         pieces.forEach(tail::next);
-        assertThat(String.join(" ", texts(read(LogCursor.at(tail.place(), Instant.EPOCH), pieces)))).isEqualTo(wanted);
+        assertThat(String.join(" ", texts(read(LogCursor.at(tail.startPosition(), Instant.EPOCH), pieces)))).isEqualTo(wanted);
     }
 }

@@ -22,11 +22,11 @@ class OpenConnectionsTest {
     void aConnectionWaitsUntilTheProgramAcceptsIt() throws Exception {
         try (ServerSocket server = listen(); ServerSocket other = listen()) {
             OpenConnections connections = new OpenConnections(OWN, port -> port == server.getLocalPort());
-            assertThat(connections.areAccepted()).isTrue();
+            assertThat(connections.isAcceptQueueEmpty()).isTrue();
             try (Socket _ = call(server); Socket _ = call(other)) {
-                assertThat(connections.areAccepted()).isFalse();
+                assertThat(connections.isAcceptQueueEmpty()).isFalse();
                 try (Socket _ = server.accept()) {
-                    assertThat(connections.areAccepted()).isTrue();
+                    assertThat(connections.isAcceptQueueEmpty()).isTrue();
                 }
             }
         }
@@ -38,13 +38,13 @@ class OpenConnectionsTest {
             OpenConnections connections = new OpenConnections(OWN, port -> port == server.getLocalPort());
             try (Socket client = call(server); Socket _ = call(other)) {
                 try (Socket _ = server.accept()) {
-                    assertThat(connections.areNone()).isFalse();
+                    assertThat(connections.isDrained()).isFalse();
                     client.shutdownOutput();
-                    assertThat(connections.areNone()).isFalse();
-                    connections.awaitNone(() -> Duration.ofMillis(1));
+                    assertThat(connections.isDrained()).isFalse();
+                    connections.awaitDrained(() -> Duration.ofMillis(1));
                 }
-                connections.awaitNone(() -> Duration.ofDays(1));
-                assertThat(connections.areNone()).isTrue();
+                connections.awaitDrained(() -> Duration.ofDays(1));
+                assertThat(connections.isDrained()).isTrue();
             }
         }
     }
@@ -52,7 +52,7 @@ class OpenConnectionsTest {
     @Test
     void whatTheProgramCallsItselfIsNotWaitedFor() throws Exception {
         try (ServerSocket server = listen(); Socket client = call(server); Socket _ = server.accept()) {
-            assertThat(new OpenConnections(OWN, port -> port == client.getLocalPort()).areNone()).isTrue();
+            assertThat(new OpenConnections(OWN, port -> port == client.getLocalPort()).isDrained()).isTrue();
         }
     }
 
@@ -60,7 +60,7 @@ class OpenConnectionsTest {
     void whatCantBeSeenIsNotWaitedFor() throws Exception {
         OpenConnections unseen = new OpenConnections(Path.of("/nowhere"), _ -> true);
         unseen.awaitAccepted();
-        unseen.awaitNone(() -> Duration.ofDays(1));
+        unseen.awaitDrained(() -> Duration.ofDays(1));
     }
 
     private static ServerSocket listen() throws Exception {

@@ -37,7 +37,7 @@ public abstract class RuntimeTests {
 
     @AfterEach
     void removeAll() throws Exception {
-        for (ExistingContainer held : runtime.inventory(scope)) {
+        for (ExistingContainer held : runtime.listContainers(scope)) {
             runtime.remove(held.container());
         }
         opened.forEach(ContainerRuntime::close);

@@ -51,12 +51,12 @@ public abstract class TaskAccessContract extends RuntimeTests {
                 + " echo ready; sleep 1000; echo ${#x}) & (while :; do :; done) & wait");
         awaitOutput(idle, "ready");
         awaitOutput(busy, "ready");
-        UsageSample.Reading first = Objects.requireNonNull(runtime.measure(List.of(busy), SOON).found().get(busy));
+        UsageSample.Reading first = Objects.requireNonNull(runtime.sampleUsage(List.of(busy), SOON).readings().get(busy));
 
         await().atMost(SOON).untilAsserted(() -> {
-            UsageSample now = runtime.measure(List.of(idle, busy), SOON);
-            assertThat(now.trouble()).isEmpty();
-            assertThat(now.found()).hasEntrySatisfying(busy, reading -> {
+            UsageSample now = runtime.sampleUsage(List.of(idle, busy), SOON);
+            assertThat(now.problem()).isEmpty();
+            assertThat(now.readings()).hasEntrySatisfying(busy, reading -> {
                 assertThat(reading.memoryBytes()).isBetween(16L << 20, 256L << 20);
                 assertThat(reading.at()).isGreaterThan(first.at());
                 assertThat(reading.cpuTime().minus(first.cpuTime()))
@@ -70,7 +70,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         ContainerRef removed = ended("exit 0");
         runtime.remove(removed);
 
-        assertThat(runtime.measure(List.of(prepare("exit 0").container(), ended("exit 0"), removed), SOON))
+        assertThat(runtime.sampleUsage(List.of(prepare("exit 0").container(), ended("exit 0"), removed), SOON))
                 .isEqualTo(new UsageSample(Map.of(), ""));
     }
 
@@ -148,7 +148,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
     void aCommandHasInputOutputsAndAnExitCode() throws Exception {
         ContainerRef container = start("sleep 1000");
         try (RunningCommand command =
-                runtime.access().run(container, command(true, "read x; echo got $x; echo no >&2; exit 7"))) {
+                runtime.access().exec(container, command(true, "read x; echo got $x; echo no >&2; exit 7"))) {
             command.write(input("word\n"));
             Result result = result(command);
             assertThat(result.output).isEqualTo("got word\n");
@@ -161,7 +161,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
     void theEndOfTheInputReachesIt() throws Exception {
         ContainerRef container = start("sleep 1000");
         try (RunningCommand command =
-                runtime.access().run(container, command(true, "while read x; do n=$((n+1)); done; echo $n"))) {
+                runtime.access().exec(container, command(true, "while read x; do n=$((n+1)); done; echo $n"))) {
             command.write(input("a\nb\nc\n"));
             command.write(TaskInput.newBuilder().setEnd(true).build());
             assertThat(result(command).output).isEqualTo("3\n");
@@ -172,7 +172,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
     void itSeesTheTasksVariablesAndItsOwn() throws Exception {
         ContainerRef container = start("export LATER=1; sleep 1000");
         TaskCommand wanted = command(false, "echo $OWN $PATH").toBuilder().addEnv("OWN=x").build();
-        try (RunningCommand command = runtime.access().run(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, wanted)) {
             assertThat(result(command).output).startsWith("x /");
         }
     }
@@ -183,7 +183,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         TaskCommand wanted = command(true, "[ -t 0 ] && [ -t 1 ] && echo terminal").toBuilder()
                 .setTerminal(TerminalSize.newBuilder().setRows(40).setColumns(100))
                 .build();
-        try (RunningCommand command = runtime.access().run(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, wanted)) {
             assertThat(result(command).output).isEqualTo("terminal\r\n");
         }
     }
@@ -198,7 +198,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
                 .setInput(true)
                 .setTerminal(TerminalSize.newBuilder().setRows(50).setColumns(132))
                 .build();
-        try (RunningCommand command = runtime.access().run(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, wanted)) {
             assertThat(result(command)).isEqualTo(new Result("50 132\r\n", "", 0));
         }
     }
@@ -210,12 +210,12 @@ public abstract class TaskAccessContract extends RuntimeTests {
         TaskCommand wanted = command(false, "trap '' TERM; sleep 1000 & echo $!; wait").toBuilder()
                 .addEnv(processes.variable())
                 .build();
-        try (RunningCommand command = runtime.access().run(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, wanted)) {
             assertThat(command.read().getData().toStringUtf8()).isNotBlank();
             // One that is just becoming another program shows no variables.
             await().atMost(SOON).until(() -> processes.count() == 2);
         }
-        CommandProcesses.ofNode("node-" + container.taskId()).end();
+        CommandProcesses.ofNode("node-" + container.taskId()).terminate();
         await().atMost(SOON).until(() -> processes.count() == 0);
         assertThat(stateOf(container)).isInstanceOf(ContainerState.Running.class);
     }
@@ -226,7 +226,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
     void aCommandThatCantBeStartedSaysWhy(String program, int exitCode) throws Exception {
         ContainerRef container = start("sleep 1000");
         TaskCommand wanted = TaskCommand.newBuilder().addCommand(program).build();
-        try (RunningCommand command = runtime.access().run(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, wanted)) {
             Result result = result(command);
             assertThat(result.output + result.errors).contains(program).endsWith("\n");
             assertThat(result.exitCode).isEqualTo(exitCode);
@@ -240,7 +240,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         TaskCommand wanted = command(false, "trap '' TERM; sleep 1000 & echo started; wait").toBuilder()
                 .addEnv(processes.variable())
                 .build();
-        try (RunningCommand command = runtime.access().run(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, wanted)) {
             assertThat(command.read().getData().toStringUtf8()).isEqualTo("started\n");
             runtime.stop(container, Duration.ZERO);
             assertThat(result(command).exitCode).isEqualTo(137);
@@ -252,7 +252,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
     void anEndedTaskTakesNoCommand() throws Exception {
         ContainerRef container = ended("exit 0");
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> runtime.access().run(container, command(false, "echo")))
+                .isThrownBy(() -> runtime.access().exec(container, command(false, "echo")))
                 .withMessageContaining("not running");
     }
 

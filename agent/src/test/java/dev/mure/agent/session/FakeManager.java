@@ -80,7 +80,7 @@ public final class FakeManager implements AutoCloseable {
     /** One on a port of this machine. */
     public static FakeManager onLoopback(String clusterId) throws IOException {
         CertificateAuthority authority = authority(clusterId);
-        NodeTls tls = new NodeTls(Credentials.ofFirst(authority,
+        NodeTls tls = new NodeTls(Credentials.ofFirstManager(authority,
                 new NodeIdentity("manager", NodeRole.MANAGER, clusterId), RANDOM, Instant.now()));
         return new FakeManager("loopback", clusterId, authority,
                 NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -95,7 +95,7 @@ public final class FakeManager implements AutoCloseable {
     /** At that time. */
     public void letIn(Path dataDir, Instant then) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDir);
-        new CredentialFile(directory).write(Credentials.ofFirst(authority,
+        new CredentialFile(directory).write(Credentials.ofFirstManager(authority,
                 new NodeIdentity(directory.nodeId(RANDOM), NodeRole.WORKER, clusterId), RANDOM, then));
     }
 

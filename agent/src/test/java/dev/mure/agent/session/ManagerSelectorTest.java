@@ -34,7 +34,7 @@ class ManagerSelectorTest {
         for (int seed = 0; seed < 20; seed++) {
             ManagerSelector roster = new ManagerSelector(List.of("a:1", "b:1", "c:1"), List.of(), new Random(seed));
             roster.next();
-            roster.served("b:1");
+            roster.onConnected("b:1");
             assertThat(round(roster).getFirst()).isEqualTo("b:1");
         }
     }
@@ -43,8 +43,8 @@ class ManagerSelectorTest {
     void aLostManagerIsTriedLast() {
         for (int seed = 0; seed < 20; seed++) {
             ManagerSelector roster = new ManagerSelector(List.of("a:1", "b:1", "c:1"), List.of(), new Random(seed));
-            roster.served("b:1");
-            roster.lost("b:1");
+            roster.onConnected("b:1");
+            roster.onDisconnected("b:1");
             assertThat(round(roster)).hasSize(3).last().isEqualTo("b:1");
         }
     }
@@ -53,7 +53,7 @@ class ManagerSelectorTest {
     void learnedManagersReplaceOlderOnesButNotTheConfigured() {
         ManagerSelector roster = new ManagerSelector(List.of("a:1"), List.of("b:1"), new Random(1));
         roster.next();
-        roster.learn(List.of("c:1"));
+        roster.update(List.of("c:1"));
         assertThat(roster.size()).isEqualTo(2);
         round(roster);
         assertThat(round(roster)).containsExactlyInAnyOrder("a:1", "c:1");

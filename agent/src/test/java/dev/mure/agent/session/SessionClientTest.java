@@ -175,13 +175,13 @@ class SessionClientTest {
     void statusesAreReportedOneReportAtATime() throws Exception {
         agent(one);
         FakeSession session = manager.session();
-        outbox().report("a", status(TaskState.TASK_STATE_READY), ReportPriority.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_READY), ReportPriority.IMMEDIATE);
         StatusReport first = session.report();
         assertThat(states(first)).containsExactly(TaskState.TASK_STATE_READY);
 
-        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
-        outbox().report("a", status(TaskState.TASK_STATE_FAILED), ReportPriority.AT_ONCE);
-        outbox().report("b", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
+        outbox().report("a", status(TaskState.TASK_STATE_FAILED), ReportPriority.IMMEDIATE);
+        outbox().report("b", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
         assertThat(session.sawHeartbeat()).isTrue();
         assertThat(session.hasReport()).isFalse();
         session.acknowledge(first);
@@ -197,8 +197,8 @@ class SessionClientTest {
         agent(one);
         FakeSession first = manager.session();
         first.tellManagers(List.of(one, two));
-        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
-        outbox().report("b", status(TaskState.TASK_STATE_COMPLETE), ReportPriority.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
+        outbox().report("b", status(TaskState.TASK_STATE_COMPLETE), ReportPriority.IMMEDIATE);
         StatusReport unacknowledged = first.report();
         assertThat(unacknowledged.getObservationsCount()).isPositive();
         manager.close();
@@ -278,7 +278,7 @@ class SessionClientTest {
         agent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG, Duration.ofMillis(50),
                 Duration.ZERO), one);
         FakeSession first = manager.session();
-        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.AT_ONCE);
+        outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
         first.report();
         StatusReport again = manager.session().report();
         assertThat(states(again)).containsExactly(TaskState.TASK_STATE_RUNNING);

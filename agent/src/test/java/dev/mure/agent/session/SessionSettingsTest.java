@@ -15,17 +15,17 @@ class SessionSettingsTest {
 
     @Test
     void pausesGrowWithEveryRoundOfManagers() {
-        assertThat(settings.longestPause(1, 3)).isEqualTo(settings.retryMin());
-        assertThat(settings.longestPause(2, 3)).isEqualTo(settings.retryMin());
-        assertThat(settings.longestPause(3, 3)).isEqualTo(settings.retryMin().multipliedBy(2));
-        assertThat(settings.longestPause(6, 3)).isEqualTo(settings.retryMin().multipliedBy(4));
+        assertThat(settings.maxRetryDelay(1, 3)).isEqualTo(settings.minRetryDelay());
+        assertThat(settings.maxRetryDelay(2, 3)).isEqualTo(settings.minRetryDelay());
+        assertThat(settings.maxRetryDelay(3, 3)).isEqualTo(settings.minRetryDelay().multipliedBy(2));
+        assertThat(settings.maxRetryDelay(6, 3)).isEqualTo(settings.minRetryDelay().multipliedBy(4));
     }
 
     /** Else the node is given up while its agent still tries managers that are gone. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 5, 7})
     void afterALongOutageAllManagersAreTriedTwiceWithinTheGrace(int managers) {
-        Duration round = settings.longestPause(1_000_000, managers).multipliedBy(managers);
+        Duration round = settings.maxRetryDelay(1_000_000, managers).multipliedBy(managers);
         assertThat(round).isLessThanOrEqualTo(GRACE_OF_A_NEW_LEADER.dividedBy(2));
     }
 }

@@ -22,7 +22,7 @@ class StatusOutboxTest {
 
     @Test
     void nothingIsSentWhenThereIsNothing() throws Exception {
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
         assertThat(outbox.unacknowledgedFor()).isZero();
     }
 
@@ -31,74 +31,74 @@ class StatusOutboxTest {
         report("a", TaskState.TASK_STATE_READY);
         report("a", TaskState.TASK_STATE_FAILED);
         report("a", TaskState.TASK_STATE_RUNNING);
-        assertThat(text(outbox.await(NOW))).isEqualTo("1: a FAILED");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a FAILED");
     }
 
     @Test
     void onlyOneReportIsOnItsWay() throws Exception {
         report("a", TaskState.TASK_STATE_RUNNING);
-        assertThat(text(outbox.await(NOW))).isEqualTo("1: a RUNNING");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a RUNNING");
         report("b", TaskState.TASK_STATE_RUNNING);
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
         assertThat(outbox.unacknowledgedFor()).isPositive();
         outbox.acknowledge(7);
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
         outbox.acknowledge(1);
-        assertThat(text(outbox.await(NOW))).isEqualTo("2: b RUNNING");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("2: b RUNNING");
         outbox.acknowledge(2);
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
     }
 
     @Test
     void whatChangedOnTheWayIsSentAgain() throws Exception {
         report("a", TaskState.TASK_STATE_READY);
         report("b", TaskState.TASK_STATE_READY);
-        assertThat(text(outbox.await(NOW))).isEqualTo("1: a READY, b READY");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a READY, b READY");
         report("a", TaskState.TASK_STATE_RUNNING);
         outbox.acknowledge(1);
-        assertThat(text(outbox.await(NOW))).isEqualTo("2: a RUNNING");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("2: a RUNNING");
     }
 
     @Test
     void aNewStreamSendsAllThatWasNotAcknowledged() throws Exception {
         report("a", TaskState.TASK_STATE_COMPLETE);
-        assertThat(outbox.await(NOW)).isPresent();
+        assertThat(outbox.awaitReport(NOW)).isPresent();
         report("b", TaskState.TASK_STATE_RUNNING);
-        outbox.restart();
-        assertThat(text(outbox.await(NOW))).isEqualTo("1: a COMPLETE, b RUNNING");
+        outbox.reset();
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a COMPLETE, b RUNNING");
     }
 
     @Test
     void whatNobodyWaitsForLingersButGoesAlong() throws Exception {
         lingering("a", TaskState.TASK_STATE_PREPARING);
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
         lingering("b", TaskState.TASK_STATE_STARTING);
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
         report("c", TaskState.TASK_STATE_RUNNING);
-        assertThat(text(outbox.await(NOW))).isEqualTo("1: a PREPARING, b STARTING, c RUNNING");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a PREPARING, b STARTING, c RUNNING");
     }
 
     @Test
     void whatLingersIsSentWhenAnEarlierStatusOfItsTaskWasDue() throws Exception {
         report("a", TaskState.TASK_STATE_RUNNING);
         lingering("a", TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(text(outbox.await(NOW))).isEqualTo("1: a SHUTDOWN");
+        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a SHUTDOWN");
     }
 
     @Test
     void whatLingersIsNotHurriedByAStatusThatIsOnItsWay() throws Exception {
         report("a", TaskState.TASK_STATE_READY);
-        assertThat(outbox.await(NOW)).isPresent();
+        assertThat(outbox.awaitReport(NOW)).isPresent();
         lingering("a", TaskState.TASK_STATE_STARTING);
         outbox.acknowledge(1);
-        assertThat(outbox.await(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NOW)).isEmpty();
     }
 
     @Test
     void lingeringEnds() throws Exception {
         StatusOutbox soon = new StatusOutbox(Duration.ofMillis(1));
-        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(), ReportPriority.LINGERS);
-        assertThat(text(soon.await(LONG))).isEqualTo("1: a PREPARING");
+        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(), ReportPriority.DEFERRED);
+        assertThat(text(soon.awaitReport(LONG))).isEqualTo("1: a PREPARING");
     }
 
     @Test
@@ -106,17 +106,17 @@ class StatusOutboxTest {
         for (int i = 0; i < 1_500; i++) {
             report("t" + i, TaskState.TASK_STATE_RUNNING);
         }
-        assertThat(outbox.await(NOW)).get().extracting(StatusReport::getObservationsCount).isEqualTo(1_000);
+        assertThat(outbox.awaitReport(NOW)).get().extracting(StatusReport::getObservationsCount).isEqualTo(1_000);
         outbox.acknowledge(1);
-        assertThat(outbox.await(NOW)).get().extracting(StatusReport::getObservationsCount).isEqualTo(500);
+        assertThat(outbox.awaitReport(NOW)).get().extracting(StatusReport::getObservationsCount).isEqualTo(500);
     }
 
     private void report(String taskId, TaskState state) {
-        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.AT_ONCE);
+        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.IMMEDIATE);
     }
 
     private void lingering(String taskId, TaskState state) {
-        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.LINGERS);
+        outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.DEFERRED);
     }
 
     private static String text(Optional<StatusReport> report) {

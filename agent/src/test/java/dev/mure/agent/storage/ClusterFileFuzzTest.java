@@ -21,7 +21,7 @@ class ClusterFileFuzzTest {
     @Test
     void damagedFiles() {
         byte[] good = "cluster=c1\nepoch=3\nindex=17\nmanagers=a:1,b:2\n".getBytes(StandardCharsets.UTF_8);
-        Fuzz.refusing(IOException.class).bytes(List.of(good), Fuzz.runs() / 4, bytes -> {
+        Fuzz.allowing(IOException.class).fuzzBytes(List.of(good), Fuzz.runs() / 4, bytes -> {
             Files.write(directory.resolve("cluster"), bytes);
             ClusterFile.open(directory).close();
         });

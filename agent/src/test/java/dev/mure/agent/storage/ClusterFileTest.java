@@ -21,7 +21,7 @@ class ClusterFileTest {
     void theClusterIsRemembered() throws Exception {
         try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record()).isEqualTo(ClusterRecord.NONE);
-            file.update(record -> record.joined("c").served(2, 30).withManagers(List.of("a:1", "b:2")));
+            file.update(record -> record.withClusterId("c").withAppliedIndex(2, 30).withManagers(List.of("a:1", "b:2")));
             file.flush();
             assertThat(directory.resolve("cluster"))
                     .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nsettled=\n");
@@ -36,16 +36,16 @@ class ClusterFileTest {
     void theFileOfAnAgentThatDidNotAskWhatOthersLeftIsOfASettledNode() throws Exception {
         Files.writeString(directory.resolve("cluster"), "cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\n");
         try (ClusterFile file = ClusterFile.open(directory)) {
-            assertThat(file.record().isSettled("n1")).isTrue();
-            assertThat(file.record().settled("n1").isSettled("n2")).isFalse();
-            assertThat(ClusterRecord.NONE.isSettled("n1")).isFalse();
+            assertThat(file.record().isCleanedUp("n1")).isTrue();
+            assertThat(file.record().withCleanedUpNode("n1").isCleanedUp("n2")).isFalse();
+            assertThat(ClusterRecord.NONE.isCleanedUp("n1")).isFalse();
         }
     }
 
     @Test
     void changesReachTheDiskByThemselves() throws Exception {
         try (ClusterFile file = ClusterFile.open(directory)) {
-            file.update(record -> record.served(1, 7));
+            file.update(record -> record.withAppliedIndex(1, 7));
             await().atMost(Duration.ofSeconds(10)).untilAsserted(
                     () -> assertThat(directory.resolve("cluster")).content().contains("index=7"));
         }

@@ -36,7 +36,7 @@ class FailingEngineTest extends SupervisedTasks {
         assertThat(last("ended").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
         calls.forEach(runtime::heal);
         table.adopt("cluster");
-        assertThat(table.heldTaskIds()).containsExactly("ended", "forgotten", "lives");
+        assertThat(table.taskIdsWithContainer()).containsExactly("ended", "forgotten", "lives");
         assertThat(states("lives")).isEmpty();
         runtime.end("lives", new ContainerState.Exited(3, ""));
         awaitState("lives", TaskState.TASK_STATE_FAILED);

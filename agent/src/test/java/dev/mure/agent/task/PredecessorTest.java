@@ -51,11 +51,11 @@ class PredecessorTest extends SupervisedTasks {
         awaitState("new", TaskState.TASK_STATE_RUNNING);
         order("new", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("new", TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(urgencies).containsEntry("old TASK_STATE_SHUTDOWN", ReportPriority.LINGERS)
-                .containsEntry("new TASK_STATE_STARTING", ReportPriority.LINGERS)
-                .containsEntry("new TASK_STATE_READY", ReportPriority.AT_ONCE)
-                .containsEntry("new TASK_STATE_RUNNING", ReportPriority.AT_ONCE)
-                .containsEntry("new TASK_STATE_SHUTDOWN", ReportPriority.AT_ONCE);
+        assertThat(urgencies).containsEntry("old TASK_STATE_SHUTDOWN", ReportPriority.DEFERRED)
+                .containsEntry("new TASK_STATE_STARTING", ReportPriority.DEFERRED)
+                .containsEntry("new TASK_STATE_READY", ReportPriority.IMMEDIATE)
+                .containsEntry("new TASK_STATE_RUNNING", ReportPriority.IMMEDIATE)
+                .containsEntry("new TASK_STATE_SHUTDOWN", ReportPriority.IMMEDIATE);
     }
 
     @Test

@@ -9,12 +9,12 @@ class ShutdownDelayTimerTest {
     @Test
     void measuresFromTheFirstDelayedAssignmentToTheStopOrder() {
         ShutdownDelayTimer timer = new ShutdownDelayTimer();
-        timer.note(false, 1);
-        timer.note(true, 10);
-        timer.note(true, 20);
+        timer.update(false, 1);
+        timer.update(true, 10);
+        timer.update(true, 20);
         assertThat(timer.elapsed()).isZero();
-        timer.note(false, 50);
-        timer.note(false, 90);
+        timer.update(false, 50);
+        timer.update(false, 90);
         assertThat(timer.elapsed()).hasNanos(40);
     }
 }

@@ -70,7 +70,7 @@ abstract class SupervisedTasks {
             }
 
             @Override
-            public void missing() {
+            public void onNetworkMissing() {
                 onMissingNetwork.run();
             }
         }, new StatusSink() {

@@ -43,7 +43,7 @@ class TaskRegistryTest extends SupervisedTasks {
         AtomicInteger settled = new AtomicInteger();
         try (TaskRegistry arriving = newTable(SETTINGS, false, settled::incrementAndGet)) {
             arriving.adopt("cluster");
-            assertThat(arriving.formerNodes().neighbours()).extracting(Neighbour::getNodeId)
+            assertThat(arriving.predecessors().neighbours()).extracting(Neighbour::getNodeId)
                     .containsExactly("beside", "old");
             runtime.block("clear old-db");
             arriving.apply(Assignments.newBuilder()
@@ -60,7 +60,7 @@ class TaskRegistryTest extends SupervisedTasks {
             assertThat(runtime.state("other")).isEqualTo(new ContainerState.Running(8));
             assertThat(runtime.state("foreign")).isEqualTo(new ContainerState.Running(9));
             assertThat(settled).hasValue(1);
-            assertThat(arriving.formerNodes().neighbours()).isEmpty();
+            assertThat(arriving.predecessors().neighbours()).isEmpty();
         }
     }
 
@@ -77,7 +77,7 @@ class TaskRegistryTest extends SupervisedTasks {
         order("a", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
         order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> table.heldTaskIds().isEmpty());
+        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
 
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "stop a", "remove a");
         assertThat(states("a")).containsExactly(TaskState.TASK_STATE_PREPARING, TaskState.TASK_STATE_READY,
@@ -91,18 +91,18 @@ class TaskRegistryTest extends SupervisedTasks {
     void aTaskServesAtItsPublishedPortsWhileItRuns() throws Exception {
         table.adopt("cluster");
         run("a");
-        assertThat(table.serving("a", PortConfig.Protocol.TCP, 80)).isEmpty();
+        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 80)).isEmpty();
         Assignment running = assignment("a", TaskState.TASK_STATE_RUNNING);
         table.apply(changed(running.toBuilder()
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(80))
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(53).setProtocol(PortConfig.Protocol.UDP))
                 .build()));
-        assertThat(table.serving("a", PortConfig.Protocol.TCP, 80)).contains(new ContainerRef("a", "container-a"));
-        assertThat(table.serving("a", PortConfig.Protocol.TCP, 53)).isEmpty();
-        assertThat(table.serving("a", PortConfig.Protocol.UDP, 53)).isPresent();
-        assertThat(table.serving("b", PortConfig.Protocol.TCP, 80)).isEmpty();
+        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 80)).contains(new ContainerRef("a", "container-a"));
+        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 53)).isEmpty();
+        assertThat(table.servingContainer("a", PortConfig.Protocol.UDP, 53)).isPresent();
+        assertThat(table.servingContainer("b", PortConfig.Protocol.TCP, 80)).isEmpty();
         runtime.end("a", new ContainerState.Exited(0, ""));
-        await().atMost(SOON).until(() -> table.serving("a", PortConfig.Protocol.TCP, 80).isEmpty());
+        await().atMost(SOON).until(() -> table.servingContainer("a", PortConfig.Protocol.TCP, 80).isEmpty());
     }
 
     private static Assignment withLogin(String password) {
@@ -160,7 +160,7 @@ class TaskRegistryTest extends SupervisedTasks {
             await().atMost(SOON).until(() -> runtime.state("a") instanceof ContainerState.Exited);
         }
         order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> table.heldTaskIds().isEmpty());
+        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "stop a", "stop a", "remove a");
         assertThat(states("a")).endsWith(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_COMPLETE);
     }
@@ -325,7 +325,7 @@ class TaskRegistryTest extends SupervisedTasks {
         runtime.put(SCOPE, "created", new ContainerState.Created());
         runtime.put(new NodeScope("cluster", "neighbour"), "foreign", new ContainerState.Running(43));
         table.adopt("cluster");
-        assertThat(table.heldTaskIds()).containsExactly("created", "ended", "runs");
+        assertThat(table.taskIdsWithContainer()).containsExactly("created", "ended", "runs");
 
         table.apply(Assignments.newBuilder()
                 .setComplete(true)
@@ -361,7 +361,7 @@ class TaskRegistryTest extends SupervisedTasks {
         table.apply(Assignments.newBuilder().setComplete(true).build());
         run("b");
         table.apply(Assignments.newBuilder().setComplete(true).build());
-        assertThat(table.heldTaskIds()).containsExactly("a", "b");
+        assertThat(table.taskIdsWithContainer()).containsExactly("a", "b");
         assertThat(runtime.state("a")).isInstanceOf(ContainerState.Running.class);
         assertThat(runtime.calls()).doesNotContain("stop a", "remove a");
     }
@@ -375,7 +375,7 @@ class TaskRegistryTest extends SupervisedTasks {
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_REMOVE))
                 .build()));
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
-        await().atMost(SOON).until(() -> table.heldTaskIds().isEmpty());
+        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("stop a", "remove a");
     }
 
@@ -384,7 +384,7 @@ class TaskRegistryTest extends SupervisedTasks {
         runtime.put(SCOPE, "a", new ContainerState.Exited(0, ""));
         table.adopt("cluster");
         table.apply(Assignments.newBuilder().addForgottenTaskIds("a").addForgottenTaskIds("never heard of").build());
-        await().atMost(SOON).until(() -> table.heldTaskIds().isEmpty());
+        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("remove a");
         assertThat(reports).isEmpty();
     }
@@ -398,7 +398,7 @@ class TaskRegistryTest extends SupervisedTasks {
         table.apply(Assignments.newBuilder().addForgottenTaskIds("a").build());
         reports.clear();
         order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> reports.containsKey("a") || !table.heldTaskIds().contains("a"));
+        await().atMost(SOON).until(() -> reports.containsKey("a") || !table.taskIdsWithContainer().contains("a"));
     }
 
     @Test

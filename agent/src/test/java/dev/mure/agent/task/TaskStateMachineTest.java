@@ -173,10 +173,10 @@ class TaskStateMachineTest {
     @Test
     void anOrderToStopBreaksOffPreparingAndNothingElse() {
         for (Action action : Action.values()) {
-            assertThat(TaskStateMachine.abandons(TaskState.TASK_STATE_SHUTDOWN, action)).isEqualTo(action == PREPARE);
-            assertThat(TaskStateMachine.abandons(TaskState.TASK_STATE_REMOVE, action)).isEqualTo(action == PREPARE);
-            assertThat(TaskStateMachine.abandons(TaskState.TASK_STATE_RUNNING, action)).isFalse();
-            assertThat(TaskStateMachine.abandons(TaskState.TASK_STATE_NEW, action)).isFalse();
+            assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_SHUTDOWN, action)).isEqualTo(action == PREPARE);
+            assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_REMOVE, action)).isEqualTo(action == PREPARE);
+            assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_RUNNING, action)).isFalse();
+            assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_NEW, action)).isFalse();
         }
     }
 
@@ -186,16 +186,16 @@ class TaskStateMachineTest {
         allFacts().forEach(facts -> {
             TaskAction step = TaskStateMachine.next(facts);
             String what = facts + " -> " + step;
-            boolean stops = TaskStateOrder.stops(facts.desired());
+            boolean stops = TaskStateOrder.requiresStop(facts.desired());
             boolean unhealthy = facts.health() instanceof ContainerHealth.Unhealthy;
-            assertThat(step.action() == STOP && !stops && !unhealthy && !facts.ended()).as(what).isFalse();
+            assertThat(step.action() == STOP && !stops && !unhealthy && !facts.isTerminal()).as(what).isFalse();
             assertThat(step.action() == STOP && !stops && facts.observed() == TaskState.TASK_STATE_ORPHANED).as(what)
                     .isFalse();
             assertThat(step.action() == REMOVE && facts.desired() != TaskState.TASK_STATE_REMOVE).as(what).isFalse();
-            assertThat(step.action() == START && (stops || facts.ended() || !facts.mayStart())).as(what).isFalse();
+            assertThat(step.action() == START && (stops || facts.isTerminal() || !facts.mayStart())).as(what).isFalse();
             assertThat(step.action() == START && !(facts.container() instanceof ContainerState.Created)).as(what)
                     .isFalse();
-            assertThat(step.action() == PREPARE && (stops || facts.ended())).as(what).isFalse();
+            assertThat(step.action() == PREPARE && (stops || facts.isTerminal())).as(what).isFalse();
             assertThat(step.action() == STOP && !(facts.container() instanceof ContainerState.Running)).as(what)
                     .isFalse();
             assertThat(step.action() != WAIT && facts.desired() == TaskState.TASK_STATE_NEW).as(what).isFalse();
@@ -203,11 +203,11 @@ class TaskStateMachineTest {
                     .isFalse();
             // States only move forward, and an end is reported once.
             step.report().ifPresent(
-                    report -> assertThat(TaskStateOrder.before(facts.observed(), report.state())).as(what).isTrue());
-            step.report().ifPresent(_ -> assertThat(facts.ended()).as(what).isFalse());
+                    report -> assertThat(TaskStateOrder.isBefore(facts.observed(), report.state())).as(what).isTrue());
+            step.report().ifPresent(_ -> assertThat(facts.isTerminal()).as(what).isFalse());
             // Having reported, it has nothing more to report.
             step.report().ifPresent(report -> assertThat(TaskStateMachine.next(new TaskSnapshot(facts.desired(), report.state(),
-                    facts.container(), facts.neverRan(), facts.health(), facts.mayStart(), facts.fault())).report())
+                    facts.container(), facts.neverRan(), facts.health(), facts.mayStart(), facts.failure())).report())
                     .as(what)
                     .isEmpty());
         });

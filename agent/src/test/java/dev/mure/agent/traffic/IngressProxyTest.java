@@ -180,8 +180,8 @@ class IngressProxyTest {
             Future<?> end = threads.submit(() -> {
                 here.traffic.closePorts();
                 for (TestNode node : List.of(here, there)) {
-                    node.traffic.finish(Duration.ofSeconds(20));
-                    node.traffic.awaitEnd(Duration.ofSeconds(20));
+                    node.traffic.stopAccepting(Duration.ofSeconds(20));
+                    node.traffic.awaitDrained(Duration.ofSeconds(20));
                 }
                 return null;
             });
@@ -207,7 +207,7 @@ class IngressProxyTest {
         TestServer server = opened(new TestServer(Socket::close));
         here.open(route(port, here.runs("a", server.address())));
         here.enginePorts = Set.of(port.getPublishedPort());
-        here.traffic.makeWay();
+        here.traffic.releaseEnginePorts();
         try (ServerSocket engine = new ServerSocket(port.getPublishedPort())) {
             assertThat(engine.isBound()).isTrue();
         }
@@ -289,7 +289,7 @@ class IngressProxyTest {
     @Test
     void aRemovedServiceAnswersNoMore() throws Exception {
         here.open(route(port, here.runs("a", server("a").address())));
-        here.routes.take(Routes.newBuilder().addRemovedServiceIds("web-id").build()).orElseThrow().join();
+        here.routes.accept(Routes.newBuilder().addRemovedServiceIds("web-id").build()).orElseThrow().join();
         await().atMost(SOON).untilAsserted(
                 () -> assertThatExceptionOfType(SocketException.class).isThrownBy(() -> connect(port).close())
                         .withMessageContaining("refused"));
@@ -391,7 +391,7 @@ class IngressProxyTest {
                 await().atMost(SOON).untilAsserted(() -> assertThat(KernelSocket.open().stream()
                         .filter(one -> !others.contains(one.localPort()))
                         .filter(one -> one.concerns(way.port.getPublishedPort())
-                                || one.concerns(server.address().getPort()) || one.concerns(there.traffic.port())))
+                                || one.concerns(server.address().getPort()) || one.concerns(there.traffic.tunnelPort())))
                         .hasSizeGreaterThanOrEqualTo(way.node == there ? 4 : 2)
                         .allSatisfy(one -> assertThat(one.secondsToQuestion())
                                 .hasValueSatisfying(left -> assertThat(left).isLessThanOrEqualTo(60))));
@@ -407,7 +407,7 @@ class IngressProxyTest {
                 new TestServer(client -> client.getInputStream().transferTo(client.getOutputStream())));
         for (IngressPort each : List.of(port, TestNodes.port().toBuilder().setClientAddressKept(true).build())) {
             small.open(route(each, small.runs("a", server.address())));
-            await().atMost(SOON).until(() -> small.traffic.open() == 0);
+            await().atMost(SOON).until(() -> small.traffic.openConnections() == 0);
             List<Socket> idle = new ArrayList<>();
             for (int i = 0; i < 6; i++) {
                 idle.add(opened(connect(each)));

@@ -34,17 +34,17 @@ final class ShortConnections {
     private static final TransparentReturnPath COME_BACK = new TransparentReturnPath() {
 
         @Override
-        public boolean comeBack() {
+        public boolean isActive() {
             return true;
         }
 
         @Override
-        public int mended() {
+        public int repairCount() {
             return 0;
         }
 
         @Override
-        public CompletableFuture<Void> look() {
+        public CompletableFuture<Void> repair() {
             return CompletableFuture.completedFuture(null);
         }
     };

@@ -47,7 +47,7 @@ public final class TestNodes implements AutoCloseable {
     private final List<TestNode> nodes = new ArrayList<>();
 
     public NodeTls tls(String nodeId) {
-        return new NodeTls(Credentials.ofFirst(authority, new NodeIdentity(nodeId, NodeRole.WORKER, CLUSTER), random,
+        return new NodeTls(Credentials.ofFirstManager(authority, new NodeIdentity(nodeId, NodeRole.WORKER, CLUSTER), random,
                 Instant.now()));
     }
 
@@ -125,13 +125,13 @@ public final class TestNodes implements AutoCloseable {
             return RouteTarget.newBuilder()
                     .setTaskId(taskId)
                     .setNodeId(id)
-                    .setTrafficAddress(traffic.address())
+                    .setTrafficAddress(traffic.tunnelAddress())
                     .setDatagrams(true)
                     .build();
         }
 
         CompletableFuture<Void> follow(Route.Builder route) {
-            return routes.take(Routes.newBuilder().addChanged(route).build()).orElseThrow();
+            return routes.accept(Routes.newBuilder().addChanged(route).build()).orElseThrow();
         }
 
         /** The same, and waits until the port is open. */

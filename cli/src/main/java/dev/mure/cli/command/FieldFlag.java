@@ -18,17 +18,17 @@ import java.util.Locale;
  * @param parser parses the flag's value
  */
 public record FieldFlag(String shortName, String name, String label, String description, String path,
-        Reading reading) {
+        ValueParser parser) {
 
     /** Parses the value of a flag that is present. */
     @FunctionalInterface
-    public interface Reading {
-        Object read(Flags flags, String name, FieldDescriptor field);
+    public interface ValueParser {
+        Object parse(Flags flags, String name, FieldDescriptor field);
     }
 
     /** Creates a flag whose value is parsed according to the type of its field. */
     public static FieldFlag of(String shortName, String name, String label, String description, String path) {
-        return new FieldFlag(shortName, name, label, description, path, FieldFlag::byType);
+        return new FieldFlag(shortName, name, label, description, path, FieldFlag::parseByType);
     }
 
     /** Creates such a flag without a short name. */
@@ -49,17 +49,17 @@ public record FieldFlag(String shortName, String name, String label, String desc
     public void apply(Flags flags, Message.Builder message) {
         if (flags.has(name)) {
             FieldPath field = FieldPath.of(path, message);
-            field.set(message, reading.read(flags, name, field.last()));
+            field.set(message, parser.parse(flags, name, field.last()));
         }
     }
 
-    private static Object byType(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseByType(Flags flags, String name, FieldDescriptor field) {
         return switch (field.getJavaType()) {
             case STRING -> String.valueOf(flags.value(name));
             case BOOLEAN -> flags.isSet(name);
             case INT -> flags.count(name, Integer.MAX_VALUE);
             case FLOAT -> flags.ratio(name);
-            case ENUM -> choice(flags, name, field.getEnumType().getValues());
+            case ENUM -> parseEnum(flags, name, field.getEnumType().getValues());
             case MESSAGE -> field.getMessageType().equals(Share.getDescriptor())
                     ? flags.share(name)
                     : DockerText.of(flags.duration(name));
@@ -74,17 +74,17 @@ public record FieldFlag(String shortName, String name, String label, String desc
      *
      * @param values all values of the enum; the first stands for unset and is not accepted
      */
-    public static EnumValueDescriptor choice(Flags flags, String name, List<EnumValueDescriptor> values) {
-        String given = String.valueOf(flags.value(name));
-        List<String> words = new ArrayList<>();
+    public static EnumValueDescriptor parseEnum(Flags flags, String name, List<EnumValueDescriptor> values) {
+        String input = String.valueOf(flags.value(name));
+        List<String> choices = new ArrayList<>();
         for (EnumValueDescriptor value : values.subList(1, values.size())) {
-            String word = value.getName().toLowerCase(Locale.ROOT).replace('_', '-');
-            if (word.equals(given)) {
+            String choice = value.getName().toLowerCase(Locale.ROOT).replace('_', '-');
+            if (choice.equals(input)) {
                 return value;
             }
-            words.add(word);
+            choices.add(choice);
         }
-        throw Flags.invalid(name, given,
-                String.join(", ", words.subList(0, words.size() - 1)) + " or " + words.getLast());
+        throw Flags.invalid(name, input,
+                String.join(", ", choices.subList(0, choices.size() - 1)) + " or " + choices.getLast());
     }
 }

@@ -37,19 +37,19 @@ public record FieldPath(List<FieldDescriptor> steps) {
 
     /** Returns the field's value, or its default if it is not set. */
     public Object get(MessageOrBuilder message) {
-        MessageOrBuilder holder = message;
+        MessageOrBuilder parent = message;
         for (FieldDescriptor step : steps.subList(0, steps.size() - 1)) {
-            holder = (Message) holder.getField(step);
+            parent = (Message) parent.getField(step);
         }
-        return holder.getField(last());
+        return parent.getField(last());
     }
 
     /** Sets the field, creating the enclosing messages if necessary. */
     public void set(Message.Builder message, Object value) {
-        Message.Builder holder = message;
+        Message.Builder parent = message;
         for (FieldDescriptor step : steps.subList(0, steps.size() - 1)) {
-            holder = holder.getFieldBuilder(step);
+            parent = parent.getFieldBuilder(step);
         }
-        holder.setField(last(), value);
+        parent.setField(last(), value);
     }
 }

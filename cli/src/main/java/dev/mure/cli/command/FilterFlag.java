@@ -1,6 +1,6 @@
 package dev.mure.cli.command;
 
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,14 +20,14 @@ public final class FilterFlag {
                 throw Flags.invalid("--filter", filter, "KEY=VALUE");
             }
             if (!List.of(keys).contains(filter.substring(0, equals))) {
-                throw new UsageErrors("unknown filter \"" + filter.substring(0, equals) + "\" (there are: "
+                throw new CliUsageException("unknown filter \"" + filter.substring(0, equals) + "\" (there are: "
                         + String.join(", ", keys) + ")");
             }
         }
     }
 
     /** Returns the values given for a key. */
-    public List<String> of(String key) {
+    public List<String> valuesOf(String key) {
         List<String> values = new ArrayList<>();
         for (String filter : filters) {
             if (filter.startsWith(key) && filter.charAt(key.length()) == '=') {

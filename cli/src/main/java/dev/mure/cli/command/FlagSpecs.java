@@ -50,7 +50,7 @@ public final class FlagSpecs {
     }
 
     public FlagSpecs flag(String shortName, String name, String description) {
-        spec.addOption(named(shortName, name).type(boolean.class).arity("0..1").fallbackValue("true")
+        spec.addOption(optionBuilder(shortName, name).type(boolean.class).arity("0..1").fallbackValue("true")
                 .hideParamSyntax(true).paramLabel("")
                 .description(description).build());
         return this;
@@ -62,7 +62,7 @@ public final class FlagSpecs {
     }
 
     public FlagSpecs value(String shortName, String name, String label, String description) {
-        spec.addOption(named(shortName, name).type(String.class).arity("1").paramLabel(label).description(description)
+        spec.addOption(optionBuilder(shortName, name).type(String.class).arity("1").paramLabel(label).description(description)
                 .build());
         return this;
     }
@@ -73,7 +73,7 @@ public final class FlagSpecs {
     }
 
     public FlagSpecs list(String shortName, String name, String label, String description) {
-        spec.addOption(named(shortName, name).type(List.class).auxiliaryTypes(String.class).arity("1").paramLabel(label)
+        spec.addOption(optionBuilder(shortName, name).type(List.class).auxiliaryTypes(String.class).arity("1").paramLabel(label)
                 .description(description).build());
         return this;
     }
@@ -82,7 +82,7 @@ public final class FlagSpecs {
      * Adds a flag that is hidden from help and completion, because it is accepted only in order to print a message
      * about it.
      */
-    public FlagSpecs unlisted(String name, boolean takesValue) {
+    public FlagSpecs hidden(String name, boolean takesValue) {
         OptionSpec.Builder option = OptionSpec.builder(name).hidden(true);
         spec.addOption(takesValue
                 ? option.type(String.class).arity("1").build()
@@ -115,7 +115,7 @@ public final class FlagSpecs {
         return spec;
     }
 
-    private OptionSpec.Builder named(String shortName, String name) {
+    private OptionSpec.Builder optionBuilder(String shortName, String name) {
         OptionSpec.Builder option =
                 shortName.isEmpty() ? OptionSpec.builder(name) : OptionSpec.builder(shortName, name);
         // The description key is otherwise unused, so it carries the group.

@@ -2,7 +2,7 @@ package dev.mure.cli.command;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.format.PointInTime;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.ByteSize;
 import dev.mure.docker.CpuAmount;
 import dev.mure.docker.InvalidTextException;
@@ -64,7 +64,7 @@ public final class Flags {
 
     /** Parses a flag, which must be present, as a duration. */
     public Duration duration(String name) {
-        String text = given(name);
+        String text = requiredValue(name);
         try {
             return GoDuration.parse(text);
         } catch (IllegalArgumentException e) {
@@ -74,7 +74,7 @@ public final class Flags {
 
     /** Parses a flag, which must be present, as a point in time. */
     public Timestamp time(String name, Instant now) {
-        String text = given(name);
+        String text = requiredValue(name);
         try {
             Instant time = PointInTime.parse(text, now, ZoneId.systemDefault());
             return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
@@ -84,42 +84,42 @@ public final class Flags {
     }
 
     /** Parses a flag, which must be present, as an integer from 0 to {@code max}. */
-    public int count(String name, int limit) {
-        return count(name, given(name), limit);
+    public int count(String name, int max) {
+        return count(name, requiredValue(name), max);
     }
 
     /** Parses an integer from 0 to {@code max}. */
-    public static int count(String what, String text, int limit) {
+    public static int count(String name, String text, int max) {
         String expected =
-                limit == Integer.MAX_VALUE ? "a whole number, 0 or more" : "a whole number from 0 to " + limit;
+                max == Integer.MAX_VALUE ? "a whole number, 0 or more" : "a whole number from 0 to " + max;
         try {
             int value = Integer.parseInt(text);
-            if (value >= 0 && value <= limit) {
+            if (value >= 0 && value <= max) {
                 return value;
             }
         } catch (NumberFormatException e) {
-            throw invalid(what, text, expected);
+            throw invalid(name, text, expected);
         }
-        throw invalid(what, text, expected);
+        throw invalid(name, text, expected);
     }
 
     /** Parses a flag, which must be present, as a number or a percentage of slots. */
     public Share share(String name) {
-        return share(name, given(name));
+        return share(name, requiredValue(name));
     }
 
     /** Parses a non-negative number or a percentage of slots. */
-    public static Share share(String what, String text) {
+    public static Share share(String name, String text) {
         try {
             return ShareText.parse(text);
         } catch (IllegalArgumentException e) {
-            throw invalid(what, text, ShareText.EXPECTED);
+            throw invalid(name, text, ShareText.EXPECTED);
         }
     }
 
     /** Parses a flag, which must be present, as a number of bytes. */
     public long bytes(String name) {
-        String text = given(name);
+        String text = requiredValue(name);
         try {
             return ByteSize.parse(text);
         } catch (IllegalArgumentException e) {
@@ -129,7 +129,7 @@ public final class Flags {
 
     /** Parses a flag, which must be present, as a number of CPUs, and returns it in billionths of a CPU. */
     public long nanoCpus(String name) {
-        String text = given(name);
+        String text = requiredValue(name);
         try {
             return CpuAmount.parse(text);
         } catch (IllegalArgumentException e) {
@@ -138,12 +138,12 @@ public final class Flags {
     }
 
     /** Parses a flag, which must be present, as a positive integer with no upper bound of its own. */
-    public long number(String name) {
-        return number(name, given(name));
+    public long positiveNumber(String name) {
+        return positiveNumber(name, requiredValue(name));
     }
 
     /** Parses a positive integer. */
-    public static long number(String what, String text) {
+    public static long positiveNumber(String name, String text) {
         String expected = "a whole number, 1 or more";
         try {
             long value = Long.parseLong(text);
@@ -151,14 +151,14 @@ public final class Flags {
                 return value;
             }
         } catch (NumberFormatException e) {
-            throw invalid(what, text, expected);
+            throw invalid(name, text, expected);
         }
-        throw invalid(what, text, expected);
+        throw invalid(name, text, expected);
     }
 
     /** Parses a flag, which must be present, as a ratio from 0 to 1. */
     public float ratio(String name) {
-        String text = given(name);
+        String text = requiredValue(name);
         try {
             float value = Float.parseFloat(text);
             if (value >= 0 && value <= 1) {
@@ -171,8 +171,8 @@ public final class Flags {
     }
 
     /** Creates the usage error for an invalid flag value. */
-    public static UsageErrors invalid(String name, String value, String expected) {
-        return new UsageErrors("invalid value \"" + value + "\" for " + name + ": expected " + expected);
+    public static CliUsageException invalid(String name, String value, String expected) {
+        return new CliUsageException("invalid value \"" + value + "\" for " + name + ": expected " + expected);
     }
 
     /** Parses a flag's value with a generic parser, and converts its failure to a usage error that names the flag. */
@@ -196,31 +196,31 @@ public final class Flags {
      * @param label the argument's name in help
      */
     public String onlyArgument(String label) {
-        List<String> arguments = someArguments(label);
+        List<String> arguments = requireArguments(label);
         if (arguments.size() > 1) {
-            throw new UsageErrors("unexpected argument \"" + arguments.get(1) + "\": there is only one " + label);
+            throw new CliUsageException("unexpected argument \"" + arguments.get(1) + "\": there is only one " + label);
         }
         return arguments.getFirst();
     }
 
     /** Returns the arguments of a command that needs at least one. */
-    public List<String> someArguments(String label) {
+    public List<String> requireArguments(String label) {
         List<String> arguments = arguments();
         if (arguments.isEmpty()) {
-            throw new UsageErrors("missing argument: " + label);
+            throw new CliUsageException("missing argument: " + label);
         }
         return arguments;
     }
 
     /** Throws a usage error if there are positional arguments. */
-    public void noArguments() {
+    public void requireNoArguments() {
         List<String> arguments = arguments();
         if (!arguments.isEmpty()) {
-            throw new UsageErrors("unexpected argument \"" + arguments.getFirst() + "\"");
+            throw new CliUsageException("unexpected argument \"" + arguments.getFirst() + "\"");
         }
     }
 
-    private String given(String name) {
+    private String requiredValue(String name) {
         String text = value(name);
         if (text == null) {
             throw new IllegalArgumentException("name: " + name + " (expected: a flag that was given)");

@@ -2,7 +2,7 @@ package dev.mure.cli.command;
 
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 
 /** Declares and applies the flags that all list commands share. */
 public final class FormatFlags {
@@ -20,11 +20,11 @@ public final class FormatFlags {
      *
      * @param quietDescription the help text of {@code --quiet}
      */
-    public static FlagSpecs declareForTables(FlagSpecs specs, String quiet) {
+    public static FlagSpecs declareForTables(FlagSpecs specs, String quietDescription) {
         return specs
                 .value("--format", "FORMAT",
                         "'table', 'table TEMPLATE', 'json' or a template such as '{{.ID}}'. Default: table.")
-                .flag("-q", "--quiet", quiet);
+                .flag("-q", "--quiet", quietDescription);
     }
 
     /** Prints a listing in the format selected by {@code --format}. */
@@ -33,12 +33,12 @@ public final class FormatFlags {
             invocation.out().append(listing.print(invocation.flags().value("--format")));
             return ExitCode.OK;
         } catch (IllegalArgumentException e) {
-            throw wrongTemplate(e);
+            throw invalidTemplate(e);
         }
     }
 
     /** Creates the usage error for a template that cannot be parsed or rendered. */
-    public static UsageErrors wrongTemplate(IllegalArgumentException cause) {
-        return new UsageErrors("invalid template in --format: " + cause.getMessage());
+    public static CliUsageException invalidTemplate(IllegalArgumentException cause) {
+        return new CliUsageException("invalid template in --format: " + cause.getMessage());
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.cli.command;
 
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.node.template.Template;
 import java.util.List;
@@ -22,7 +22,7 @@ public final class InspectFlags {
     /** Returns true if human-readable output is requested. */
     public static boolean isPretty(Flags flags) {
         if (flags.value("--format") != null && flags.isSet("--pretty")) {
-            throw new UsageErrors("--format and --pretty can't be used together");
+            throw new CliUsageException("--format and --pretty can't be used together");
         }
         return flags.isSet("--pretty");
     }
@@ -46,7 +46,7 @@ public final class InspectFlags {
                 invocation.out().append(template.render(document)).append('\n');
             }
         } catch (IllegalArgumentException e) {
-            throw FormatFlags.wrongTemplate(e);
+            throw FormatFlags.invalidTemplate(e);
         }
     }
 }

@@ -80,13 +80,13 @@ public final class Invocation {
     }
 
     /** Returns a client that presents the given credentials instead of {@code MURE_CERT}. */
-    public ControlClient clientShowing(ClientCredentials credentials, String origin) {
+    public ControlClient clientWithCredentials(ClientCredentials credentials, String origin) {
         return new ControlClient(Endpoints.showing(credentials, origin, hosts, context, environment),
                 environment.time());
     }
 
     /** Returns true if no flag, variable or context selects a manager other than the local one. */
-    public boolean isAboutThisMachine() {
+    public boolean targetsLocalManager() {
         return hosts.isEmpty() && environment.variable("MURE_HOST") == null && context().equals(ContextStore.DEFAULT);
     }
 
@@ -103,7 +103,7 @@ public final class Invocation {
      *
      * @param knownIndex the state index of an earlier read in this invocation; 0 if there was none
      */
-    public RequestId newRequest(long knownIndex) {
+    public RequestId newRequestId(long knownIndex) {
         return RequestId.newBuilder().setId(environment.ids().next()).setFirstIndex(knownIndex).build();
     }
 }

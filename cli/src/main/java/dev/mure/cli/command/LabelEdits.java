@@ -20,7 +20,7 @@ public final class LabelEdits {
         }
 
         @Override
-        public boolean finds(List<Label> list, String removed, String removeFlag) {
+        public boolean matchesAny(List<Label> list, String removed, String removeFlag) {
             return keys(list).contains(removed);
         }
 

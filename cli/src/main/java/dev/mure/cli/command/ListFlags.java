@@ -19,21 +19,21 @@ import java.util.Optional;
  * @param accessor reads and writes the list
  * @param rule converts flag values to list edits
  */
-public record ListFlags<T>(String shortName, String name, String label, String removalLabel, String what,
-        String hint, Place<T> place, Rule<T> rule) {
+public record ListFlags<T>(String shortName, String name, String label, String removalLabel, String description,
+        String hint, Accessor<T> accessor, Rule<T> rule) {
 
     /**
      * Creates the flags for a list that is a single repeated field.
      *
      * @param path the path of the field, for example {@code task.container.labels}
      */
-    public ListFlags(String shortName, String name, String label, String removalLabel, String what, String hint,
+    public ListFlags(String shortName, String name, String label, String removalLabel, String description, String hint,
             String path, Rule<T> rule) {
-        this(shortName, name, label, removalLabel, what, hint, new Field<>(path), rule);
+        this(shortName, name, label, removalLabel, description, hint, new FieldAccessor<>(path), rule);
     }
 
     /** Reads and writes a list in a message. */
-    public interface Place<T> {
+    public interface Accessor<T> {
         /** Returns the paths of the fields that hold the list. */
         List<String> paths();
 
@@ -42,7 +42,7 @@ public record ListFlags<T>(String shortName, String name, String label, String r
         void write(Message.Builder message, List<T> list);
     }
 
-    private record Field<T>(String path) implements Place<T> {
+    private record FieldAccessor<T>(String path) implements Accessor<T> {
         @Override
         public List<String> paths() {
             return List.of(path);
@@ -74,7 +74,7 @@ public record ListFlags<T>(String shortName, String name, String label, String r
                 CliEnvironment environment);
 
         /** Returns true if the removal matches an element. */
-        boolean finds(List<T> list, String removed, String removeFlag);
+        boolean matchesAny(List<T> list, String removed, String removeFlag);
 
         /** Describes the outcome of an ambiguous removal. */
         default Optional<String> ambiguity(List<T> list, String removed, String removeFlag) {
@@ -87,18 +87,18 @@ public record ListFlags<T>(String shortName, String name, String label, String r
 
     /** Adds the flag of a create command. */
     public void declareForCreate(FlagSpecs specs) {
-        specs.list(shortName, name, label, help(DockerText.capital(what)));
+        specs.list(shortName, name, label, help(DockerText.capitalize(description)));
     }
 
     /** Adds the flags of an update command. */
     public void declareForUpdate(FlagSpecs specs) {
         // An element with a key is changed by adding it again.
-        specs.list(add(), label, help((removalLabel.equals("KEY") ? "Add or change " : "Add ") + what))
-                .list(remove(), removalLabel, "Remove " + what + ". May be repeated.");
+        specs.list(addFlag(), label, help((removalLabel.equals("KEY") ? "Add or change " : "Add ") + description))
+                .list(removeFlag(), removalLabel, "Remove " + description + ". May be repeated.");
     }
 
-    private String help(String begin) {
-        return begin + ". " + (hint.isEmpty() ? "" : hint + " ") + "May be repeated.";
+    private String help(String summary) {
+        return summary + ". " + (hint.isEmpty() ? "" : hint + " ") + "May be repeated.";
     }
 
     /** Fills the list of a new object. */
@@ -108,37 +108,37 @@ public record ListFlags<T>(String shortName, String name, String label, String r
 
     /** Applies the add and remove flags to the list. */
     public void apply(Flags flags, Message.Builder message, CliEnvironment environment) {
-        change(message, flags.values(remove()), flags.values(add()), add(), environment);
+        change(message, flags.values(removeFlag()), flags.values(addFlag()), addFlag(), environment);
     }
 
     /** Records a warning for each removal that matches nothing or is ambiguous. */
-    public void warnOfRemovals(Flags flags, MessageOrBuilder message, RemovalWarnings warnings) {
-        for (String removed : flags.values(remove())) {
-            List<T> list = place.read(message);
-            if (!rule.finds(list, removed, remove())) {
-                warnings.add(remove(), removed, rule.names(list));
+    public void checkRemovals(Flags flags, MessageOrBuilder message, RemovalWarnings warnings) {
+        for (String removed : flags.values(removeFlag())) {
+            List<T> list = accessor.read(message);
+            if (!rule.matchesAny(list, removed, removeFlag())) {
+                warnings.add(removeFlag(), removed, rule.names(list));
             }
-            rule.ambiguity(list, removed, remove())
-                    .ifPresent(outcome -> warnings.addAmbiguous(remove(), removed, outcome));
+            rule.ambiguity(list, removed, removeFlag())
+                    .ifPresent(outcome -> warnings.addAmbiguous(removeFlag(), removed, outcome));
         }
     }
 
-    public String remove() {
+    public String removeFlag() {
         return name + "-rm";
     }
 
-    private String add() {
+    private String addFlag() {
         return name + "-add";
     }
 
     private void change(Message.Builder message, List<String> removed, List<String> added, String addFlag,
             CliEnvironment environment) {
         if (!removed.isEmpty() || !added.isEmpty()) {
-            List<T> before = place.read(message);
-            List<T> after = rule.change(before, removed, added, remove(), addFlag, environment);
+            List<T> before = accessor.read(message);
+            List<T> after = rule.change(before, removed, added, removeFlag(), addFlag, environment);
             // Write only on a change, so that an absent enclosing message stays absent.
             if (!after.equals(before)) {
-                place.write(message, after);
+                accessor.write(message, after);
             }
         }
     }

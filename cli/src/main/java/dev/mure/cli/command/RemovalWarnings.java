@@ -11,18 +11,18 @@ public final class RemovalWarnings {
     private final List<String> lines = new ArrayList<>();
 
     /** Records a warning for each removed name that does not exist. */
-    public void addUnknown(String flag, List<String> removed, List<String> there) {
+    public void addUnknown(String flag, List<String> removed, List<String> existing) {
         for (String name : removed) {
-            if (!there.contains(name)) {
-                add(flag, name, there);
+            if (!existing.contains(name)) {
+                add(flag, name, existing);
             }
         }
     }
 
     /** Records that a removal matched nothing. */
-    public void add(String flag, String name, List<String> there) {
+    public void add(String flag, String name, List<String> existing) {
         lines.add(flag + " " + name + " removes nothing: "
-                + (there.isEmpty() ? "there is none" : "there is only " + String.join(", ", there)));
+                + (existing.isEmpty() ? "there is none" : "there is only " + String.join(", ", existing)));
     }
 
     /** Records how an ambiguous removal was interpreted. */
@@ -31,7 +31,7 @@ public final class RemovalWarnings {
     }
 
     /** Prints all warnings to stderr. */
-    public void tell(Invocation invocation) {
+    public void print(Invocation invocation) {
         for (String line : lines) {
             invocation.err().append("mure: ").append(line).append('\n');
         }

@@ -25,7 +25,7 @@ public final class StaleReads {
      *
      * @param index the state index of the response
      */
-    public static void mark(Invocation invocation, Staleness staleness, long index) {
+    public static void printNotice(Invocation invocation, Staleness staleness, long index) {
         if (!invocation.flags().isSet("--stale")) {
             return;
         }

@@ -1,6 +1,6 @@
 package dev.mure.cli.command;
 
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import java.util.List;
 
 /**
@@ -13,7 +13,7 @@ public record UnsupportedFlag(String name, boolean takesValue, List<String> acce
 
     /** Adds the flag to a command, hidden from help. */
     public void declare(FlagSpecs specs) {
-        specs.unlisted(name, takesValue);
+        specs.hidden(name, takesValue);
     }
 
     /** Rejects the flag with the reason, unless its value is one of the accepted ones. */
@@ -21,7 +21,7 @@ public record UnsupportedFlag(String name, boolean takesValue, List<String> acce
         if (flags.has(name)) {
             String value = takesValue ? String.valueOf(flags.value(name)) : String.valueOf(flags.isSet(name));
             if (!accepted.contains(value)) {
-                throw new UsageErrors(name + (value.equals("true") ? "" : " " + value) + " is not supported: " + reason);
+                throw new CliUsageException(name + (value.equals("true") ? "" : " " + value) + " is not supported: " + reason);
             }
         }
     }

@@ -66,7 +66,7 @@ public final class ClientTls {
             KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
             keys.init(own, NO_PASSWORD);
             KeyStore trusted = empty();
-            for (X509Certificate authority : certificates(credentials.authority())) {
+            for (X509Certificate authority : certificates(credentials.ca())) {
                 trusted.setCertificateEntry(authority.getSerialNumber().toString(), authority);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");

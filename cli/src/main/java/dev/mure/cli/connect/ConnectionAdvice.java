@@ -24,9 +24,9 @@ final class ConnectionAdvice {
                     + " the manager started with --socket PATH --socket-group GROUP and name its socket with --host";
         }
         Path directory = Objects.requireNonNull(socket.toAbsolutePath().getParent(), "a socket is in a directory");
-        return here.of(directory)
-                .or(here::ofService)
-                .orElseGet(() -> here.isNode() || Files.exists(directory.resolve("certificates"))
+        return here.diagnose(directory)
+                .or(here::diagnoseService)
+                .orElseGet(() -> here.isServiceEnabled() || Files.exists(directory.resolve("certificates"))
                         ? "this machine belongs to a cluster already: name one of its managers with --host"
                         : FIRST_CLUSTER);
     }

@@ -6,7 +6,7 @@ import com.google.protobuf.Message;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
@@ -65,10 +65,10 @@ public final class ControlClient {
     public <R extends Message> R call(Message request, R empty, Duration extra) {
         String method = MethodRules.methodOf(request);
         boolean write = false;
-        if (!MethodRules.onlyLooks(method)) {
+        if (!MethodRules.isReadOnly(method)) {
             MethodDescriptor rules = MethodRules.controlMethodOf(request);
-            write = MethodRules.changes(rules);
-            if (MethodRules.leaderAnswers(rules)) {
+            write = MethodRules.isMutating(rules);
+            if (MethodRules.requiresLeader(rules)) {
                 requireKnown(request);
             }
         }
@@ -87,7 +87,7 @@ public final class ControlClient {
     /** Passes somebody else's request on, and gives the answer as it comes: both in JSON. */
     public byte[] passOn(MethodDescriptor method, byte[] json) {
         boolean looksUp = method.getName().equals("UpdateService") || method.getName().equals("PlanUpdate");
-        return new Attempts(method.getName(), "application/json", json, MethodRules.changes(method),
+        return new Attempts(method.getName(), "application/json", json, MethodRules.isMutating(method),
                 looksUp ? LOOKING_UP : Duration.ZERO).untilAnswered();
     }
 
@@ -99,14 +99,14 @@ public final class ControlClient {
     /** For what one manager does for itself: if there were others, they would be asked next. */
     public void requireOne(String command) {
         if (managers.count() != 1) {
-            throw new UsageErrors("'" + command + "' is about one manager, and there are several addresses (" + managers
+            throw new CliUsageException("'" + command + "' is about one manager, and there are several addresses (" + managers
                     + "): name the one with --host");
         }
     }
 
     /** An older leader would pass over what it does not know, without a word. A newer one asks the other managers itself. */
     private void requireKnown(Message request) {
-        NewFields wanted = NewFields.in(request);
+        NewFields wanted = NewFields.of(request);
         if (wanted.level() > FeatureLevel.FIRST) {
             GetSwarmStatusResponse swarm =
                     call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance());
@@ -161,7 +161,7 @@ public final class ControlClient {
             this.write = write;
             this.timeout = TIMEOUT.plus(extra);
             this.timeoutWithOne = TIMEOUT_WITH_ONE.plus(extra);
-            this.deadline = Deadline.in(timeout, time::nanoTime);
+            this.deadline = Deadline.after(timeout, time::nanoTime);
         }
 
         byte[] untilAnswered() {
@@ -169,7 +169,7 @@ public final class ControlClient {
             while (true) {
                 boolean someoneThere = false;
                 boolean hope = true;
-                for (int i = 0; i < managers.count() && !deadline.isOver(); i++) {
+                for (int i = 0; i < managers.count() && !deadline.isExpired(); i++) {
                     int position = managers.position(i);
                     try {
                         byte[] answer = attempt(managers.at(position));
@@ -188,10 +188,10 @@ public final class ControlClient {
                         remember(e);
                     }
                 }
-                if (!someoneThere || !hope || deadline.left().toNanos() <= pause) {
+                if (!someoneThere || !hope || deadline.remaining().toNanos() <= pause) {
                     throw failure(someoneThere);
                 }
-                time.pause(Duration.ofNanos(pause));
+                time.sleep(Duration.ofNanos(pause));
                 pause = Math.min(2 * pause, LONGEST_PAUSE.toNanos());
             }
         }
@@ -232,11 +232,11 @@ public final class ControlClient {
                 return lostContact(why);
             }
             return new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + why
-                    + (someoneThere ? "" : "; " + ConnectionAdvice.whereNobodyAnswers(managers.at(0), UnresponsiveManager.HERE)));
+                    + (someoneThere ? "" : "; " + ConnectionAdvice.whereNobodyAnswers(managers.at(0), UnresponsiveManager.LOCAL)));
         }
 
         private byte[] attempt(Endpoint endpoint) throws IOException {
-            Duration timeout = managers.count() > 1 ? deadline.left(timeoutWithOne) : deadline.left();
+            Duration timeout = managers.count() > 1 ? deadline.remaining(timeoutWithOne) : deadline.remaining();
             try (HttpConnection connection = HttpConnection.open(endpoint, timeout)) {
                 int status = connection.post(SERVICE + method, type, timeout.toMillis(), request);
                 byte[] body = connection.readBody();

@@ -1,6 +1,6 @@
 package dev.mure.cli.connect;
 
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -89,7 +89,7 @@ public sealed interface Endpoint {
         } else if (text.startsWith("http://")) {
             Tcp tcp = tcp(text, text.substring("http://".length()), source);
             if (!isLoopback(tcp.host())) {
-                throw new UsageErrors("\"" + text + "\" in " + source
+                throw new CliUsageException("\"" + text + "\" in " + source
                         + " is clear HTTP, which is for this machine only: use tcp://HOST:PORT with a client certificate");
             }
             return tcp;
@@ -139,8 +139,8 @@ public sealed interface Endpoint {
         return true;
     }
 
-    private static UsageErrors invalid(String text, String source) {
-        return new UsageErrors(
+    private static CliUsageException invalid(String text, String source) {
+        return new CliUsageException(
                 "invalid address \"" + text + "\" in " + source + ": expected unix://PATH or tcp://HOST:PORT");
     }
 }

@@ -7,7 +7,7 @@ import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.ManagerSocket;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ public final class Endpoints {
     private static List<Endpoint> chosen(List<String> hosts, @Nullable String context, CliEnvironment environment,
             Supplier<ClientTls> fromFile) {
         if (!hosts.isEmpty() && context != null) {
-            throw new UsageErrors("--host and --context both say which managers: give one of them");
+            throw new CliUsageException("--host and --context both say which managers: give one of them");
         }
         List<Endpoint> endpoints = new ArrayList<>();
         for (String value : hosts) {
@@ -116,15 +116,15 @@ public final class Endpoints {
     private static ClientTls certificateFile(CliEnvironment environment) {
         String file = environment.variable("MURE_CERT");
         if (file == null) {
-            throw new UsageErrors("tcp:// needs a client certificate: set MURE_CERT to the file that 'mure swarm"
+            throw new CliUsageException("tcp:// needs a client certificate: set MURE_CERT to the file that 'mure swarm"
                     + " client-certificate' made on a manager, or make a context with it ('mure context create')");
         }
         try {
             return new ClientTls(ClientCredentials.read(Path.of(file)), file);
         } catch (IOException e) {
-            throw new UsageErrors("can't read MURE_CERT " + file + ": " + PrivateFile.reason(e));
+            throw new CliUsageException("can't read MURE_CERT " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
-            throw new UsageErrors("MURE_CERT " + file + " can't be used: " + e.getMessage());
+            throw new CliUsageException("MURE_CERT " + file + " can't be used: " + e.getMessage());
         }
     }
 

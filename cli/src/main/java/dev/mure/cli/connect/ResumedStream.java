@@ -49,7 +49,7 @@ public final class ResumedStream {
                     throw new CommandException(ExitCode.UNREACHABLE,
                             "cannot reach a manager at " + client.addresses() + ": " + e.getMessage());
                 }
-                time.pause(PAUSE);
+                time.sleep(PAUSE);
             }
         }
     }

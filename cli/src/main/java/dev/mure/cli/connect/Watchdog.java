@@ -19,13 +19,13 @@ final class Watchdog extends Thread {
     Watchdog(SocketChannel channel, Duration timeout) {
         super("mure-deadline");
         this.channel = channel;
-        this.deadline = Deadline.in(timeout);
+        this.deadline = Deadline.after(timeout);
         setDaemon(true);
     }
 
     /** A new deadline, counted from now. */
     void restart(Duration timeout) {
-        deadline = Deadline.in(timeout);
+        deadline = Deadline.after(timeout);
         LockSupport.unpark(this);
     }
 
@@ -43,7 +43,7 @@ final class Watchdog extends Thread {
     @Override
     public void run() {
         while (!off) {
-            if (deadline.isOver()) {
+            if (deadline.isExpired()) {
                 expired = true;
                 try {
                     channel.close();
@@ -52,7 +52,7 @@ final class Watchdog extends Thread {
                 }
                 return;
             }
-            LockSupport.parkNanos(deadline.left().toNanos());
+            LockSupport.parkNanos(deadline.remaining().toNanos());
         }
     }
 }

@@ -12,7 +12,7 @@ import java.util.List;
  * @param certificate the client certificate
  * @param key the client's private key
  */
-public record ClientCredentials(String authority, String certificate, String key) {
+public record ClientCredentials(String ca, String certificate, String key) {
 
     /**
      * Parses the contents of three files. All three may be the same file, as written by
@@ -20,22 +20,22 @@ public record ClientCredentials(String authority, String certificate, String key
      *
      * @throws IllegalArgumentException if a part is missing or malformed, with a one-line message that names it
      */
-    public static ClientCredentials of(String authorityFile, String certificateFile, String keyFile) {
-        List<byte[]> authorities = certificates(authorityFile, "CA");
-        List<byte[]> keys = PrivateKeys.in(keyFile);
+    public static ClientCredentials of(String caPem, String certificatePem, String keyPem) {
+        List<byte[]> caCertificates = certificates(caPem, "CA");
+        List<byte[]> keys = PrivateKeys.parse(keyPem);
         if (keys.isEmpty()) {
             throw new IllegalArgumentException("there is no private key in it");
         }
-        boolean together = authorityFile.equals(certificateFile);
-        if (together && authorities.size() < 2) {
+        boolean singleFile = caPem.equals(certificatePem);
+        if (singleFile && caCertificates.size() < 2) {
             throw new IllegalArgumentException("there is no certificate of an authority after the client's in it");
         }
-        StringBuilder authority = new StringBuilder();
-        for (byte[] der : together ? authorities.subList(1, authorities.size()) : authorities) {
-            authority.append(Pem.block(Pem.CERTIFICATE, der));
+        StringBuilder ca = new StringBuilder();
+        for (byte[] der : singleFile ? caCertificates.subList(1, caCertificates.size()) : caCertificates) {
+            ca.append(Pem.block(Pem.CERTIFICATE, der));
         }
-        return new ClientCredentials(authority.toString(),
-                Pem.block(Pem.CERTIFICATE, certificates(certificateFile, "client").getFirst()),
+        return new ClientCredentials(ca.toString(),
+                Pem.block(Pem.CERTIFICATE, certificates(certificatePem, "client").getFirst()),
                 Pem.block(Pem.PRIVATE_KEY, keys.getFirst()));
     }
 
@@ -45,12 +45,12 @@ public record ClientCredentials(String authority, String certificate, String key
         return of(text, text, text);
     }
 
-    private static List<byte[]> certificates(String text, String whose) {
-        List<byte[]> found = Pem.blocks(Pem.CERTIFICATE, text);
-        if (found.isEmpty()) {
-            throw new IllegalArgumentException("there is no " + whose + " certificate in it");
+    private static List<byte[]> certificates(String text, String kind) {
+        List<byte[]> blocks = Pem.blocks(Pem.CERTIFICATE, text);
+        if (blocks.isEmpty()) {
+            throw new IllegalArgumentException("there is no " + kind + " certificate in it");
         }
-        return found;
+        return blocks;
     }
 
     /** Omits the key, because this string appears in messages. */

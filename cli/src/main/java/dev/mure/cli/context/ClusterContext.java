@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterContext(String name, String description, List<String> hosts, @Nullable ClientCredentials credentials) {
     /** Describes a valid name, for error messages. */
-    public static final String NAMES =
+    public static final String NAME_RULE =
             "1 to 64 characters, a-z, A-Z, 0-9, '_', '.', '+' and '-', the first a letter or digit";
 
-    private static final int MAX_NAME = 64;
+    private static final int MAX_NAME_LENGTH = 64;
 
     public ClusterContext {
         hosts = List.copyOf(hosts);
     }
 
     /** True if the string is a valid context name. The name is also used as a file name. */
-    public static boolean isName(String text) {
-        if (text.isEmpty() || text.length() > MAX_NAME || !isAlphanumeric(text.charAt(0))) {
+    public static boolean isValidName(String text) {
+        if (text.isEmpty() || text.length() > MAX_NAME_LENGTH || !isAlphanumeric(text.charAt(0))) {
             return false;
         }
         for (int i = 0; i < text.length(); i++) {
@@ -47,18 +47,18 @@ public record ClusterContext(String name, String description, List<String> hosts
     }
 
     /** Returns a copy with another name. */
-    public ClusterContext named(String otherName) {
+    public ClusterContext withName(String otherName) {
         return new ClusterContext(otherName, description, hosts, credentials);
     }
 
     /** Returns the JSON in which the context is stored and exported. Contains the private key. */
-    public String json() {
+    public String toJson() {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("Name", name);
         tree.put("Description", description);
         tree.put("Hosts", hosts);
         if (credentials != null) {
-            tree.put("CA", credentials.authority());
+            tree.put("CA", credentials.ca());
             tree.put("Certificate", credentials.certificate());
             tree.put("Key", credentials.key());
         }
@@ -77,12 +77,12 @@ public record ClusterContext(String name, String description, List<String> hosts
         } catch (IOException | IllegalStateException | NumberFormatException e) {
             throw new IllegalArgumentException("it is not the JSON of a context", e);
         }
-        return fields.context();
+        return fields.toContext();
     }
 
     /** Reads the JSON token by token, because data binding would slow down startup. */
     private static final class Fields {
-        private final Map<String, String> texts = new LinkedHashMap<>();
+        private final Map<String, String> strings = new LinkedHashMap<>();
         private final List<String> hosts = new ArrayList<>();
 
         void read(JsonReader reader) throws IOException {
@@ -96,7 +96,7 @@ public record ClusterContext(String name, String description, List<String> hosts
                     }
                     reader.endArray();
                 } else if (reader.peek() == JsonToken.STRING) {
-                    texts.put(name, reader.nextString());
+                    strings.put(name, reader.nextString());
                 } else {
                     reader.skipValue();
                 }
@@ -104,25 +104,25 @@ public record ClusterContext(String name, String description, List<String> hosts
             reader.endObject();
         }
 
-        ClusterContext context() {
-            String name = texts.getOrDefault("Name", "");
-            if (!isName(name)) {
+        ClusterContext toContext() {
+            String name = strings.getOrDefault("Name", "");
+            if (!isValidName(name)) {
                 throw new IllegalArgumentException("it has no valid name");
             }
             if (hosts.isEmpty()) {
                 throw new IllegalArgumentException("it has no hosts");
             }
-            String authority = texts.get("CA");
-            String certificate = texts.get("Certificate");
-            String key = texts.get("Key");
-            String description = texts.getOrDefault("Description", "");
-            if (authority == null && certificate == null && key == null) {
+            String ca = strings.get("CA");
+            String certificate = strings.get("Certificate");
+            String key = strings.get("Key");
+            String description = strings.getOrDefault("Description", "");
+            if (ca == null && certificate == null && key == null) {
                 return new ClusterContext(name, description, hosts, null);
             }
-            if (authority == null || certificate == null || key == null) {
+            if (ca == null || certificate == null || key == null) {
                 throw new IllegalArgumentException("it lacks one of CA, Certificate and Key");
             }
-            return new ClusterContext(name, description, hosts, ClientCredentials.of(authority, certificate, key));
+            return new ClusterContext(name, description, hosts, ClientCredentials.of(ca, certificate, key));
         }
     }
 }

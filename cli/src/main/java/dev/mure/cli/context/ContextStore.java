@@ -34,9 +34,9 @@ public final class ContextStore {
      * Reads nothing yet.
      */
     public static ContextStore of(CliEnvironment environment) {
-        String chosen = environment.variable("MURE_CONFIG");
-        if (chosen != null) {
-            return new ContextStore(Path.of(chosen));
+        String configured = environment.variable("MURE_CONFIG");
+        if (configured != null) {
+            return new ContextStore(Path.of(configured));
         }
         String configHome = environment.variable("XDG_CONFIG_HOME");
         if (configHome != null) {
@@ -50,11 +50,11 @@ public final class ContextStore {
     public String current() {
         try {
             String name = TextFile.read(currentFile()).strip();
-            return ClusterContext.isName(name) ? name : DEFAULT;
+            return ClusterContext.isValidName(name) ? name : DEFAULT;
         } catch (NoSuchFileException e) {
             return DEFAULT;
         } catch (IOException e) {
-            throw failed("read", currentFile(), e);
+            throw failure("read", currentFile(), e);
         }
     }
 
@@ -64,17 +64,17 @@ public final class ContextStore {
             try {
                 Files.deleteIfExists(currentFile());
             } catch (IOException e) {
-                throw failed("delete", currentFile(), e);
+                throw failure("delete", currentFile(), e);
             }
             return;
         }
-        ClusterContext known = get(name);
-        write(currentFile(), known.name() + '\n');
+        ClusterContext context = get(name);
+        write(currentFile(), context.name() + '\n');
     }
 
     /** True if a context with that name exists. */
     public boolean has(String name) {
-        return ClusterContext.isName(name) && Files.exists(file(name));
+        return ClusterContext.isValidName(name) && Files.exists(file(name));
     }
 
     /** Reads a context; fails if it is missing or corrupt. */
@@ -83,9 +83,9 @@ public final class ContextStore {
             throw new CommandException(ExitCode.FAILURE, "context \"" + name + "\" not found: see 'mure context ls'");
         }
         try {
-            return ClusterContext.parse(TextFile.read(file(name))).named(name);
+            return ClusterContext.parse(TextFile.read(file(name))).withName(name);
         } catch (IOException e) {
-            throw failed("read", file(name), e);
+            throw failure("read", file(name), e);
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE,
                     "context \"" + name + "\" is damaged (" + e.getMessage() + "): 'mure context rm " + name
@@ -100,14 +100,14 @@ public final class ContextStore {
             for (Path file : files) {
                 String fileName = String.valueOf(file.getFileName());
                 String name = fileName.substring(0, fileName.length() - SUFFIX.length());
-                if (ClusterContext.isName(name)) {
+                if (ClusterContext.isValidName(name)) {
                     names.add(name);
                 }
             }
         } catch (NoSuchFileException e) {
             // No context has been created yet.
         } catch (IOException e) {
-            throw failed("read", directory.resolve("contexts"), e);
+            throw failure("read", directory.resolve("contexts"), e);
         }
         Collections.sort(names);
         return names;
@@ -115,16 +115,16 @@ public final class ContextStore {
 
     /** Stores a new context. */
     public void create(ClusterContext context) {
-        if (context.name().equals(DEFAULT) || !ClusterContext.isName(context.name())) {
+        if (context.name().equals(DEFAULT) || !ClusterContext.isValidName(context.name())) {
             throw new CommandException(ExitCode.FAILURE, context.name().equals(DEFAULT)
                     ? "context \"default\" is always there: choose another name"
-                    : "context name \"" + context.name() + "\" is invalid: it must have " + ClusterContext.NAMES);
+                    : "context name \"" + context.name() + "\" is invalid: it must have " + ClusterContext.NAME_RULE);
         }
         if (has(context.name())) {
             throw new CommandException(ExitCode.FAILURE, "context \"" + context.name()
                     + "\" already exists: 'mure context rm " + context.name() + "' removes it");
         }
-        write(file(context.name()), context.json());
+        write(file(context.name()), context.toJson());
     }
 
     /** Deletes a context. If it was the current one, switches to the default context. */
@@ -138,7 +138,7 @@ public final class ContextStore {
         try {
             Files.delete(file(name));
         } catch (IOException e) {
-            throw failed("delete", file(name), e);
+            throw failure("delete", file(name), e);
         }
     }
 
@@ -154,11 +154,11 @@ public final class ContextStore {
         try {
             PrivateFile.write(file, text);
         } catch (IOException e) {
-            throw failed("write", file, e);
+            throw failure("write", file, e);
         }
     }
 
-    private static CommandException failed(String what, Path file, IOException e) {
-        return new CommandException(ExitCode.FAILURE, "can't " + what + " " + file + ": " + PrivateFile.reason(e));
+    private static CommandException failure(String operation, Path file, IOException e) {
+        return new CommandException(ExitCode.FAILURE, "can't " + operation + " " + file + ": " + PrivateFile.reason(e));
     }
 }

@@ -12,13 +12,13 @@ public final class Pem {
 
     private static final String BEGIN = "-----BEGIN ";
     private static final String DASHES = "-----";
-    private static final int LINE = 64;
+    private static final int LINE_LENGTH = 64;
 
     private Pem() {}
 
     /** Encodes one block, including its final newline. */
     public static String block(String label, byte[] der) {
-        Base64.Encoder encoder = Base64.getMimeEncoder(LINE, new byte[]{'\n'});
+        Base64.Encoder encoder = Base64.getMimeEncoder(LINE_LENGTH, new byte[]{'\n'});
         return BEGIN + label + DASHES + '\n' + encoder.encodeToString(der) + "\n-----END " + label + DASHES + '\n';
     }
 
@@ -28,20 +28,20 @@ public final class Pem {
      * @throws IllegalArgumentException if a block is truncated or is not Base64
      */
     public static List<byte[]> blocks(String label, String text) {
-        List<byte[]> found = new ArrayList<>();
-        String begin = BEGIN + label + DASHES;
-        String end = "-----END " + label + DASHES;
-        int at = text.indexOf(begin);
-        while (at >= 0) {
-            int content = at + begin.length();
-            int stop = text.indexOf(end, content);
-            if (stop < 0) {
+        List<byte[]> blocks = new ArrayList<>();
+        String header = BEGIN + label + DASHES;
+        String footer = "-----END " + label + DASHES;
+        int blockStart = text.indexOf(header);
+        while (blockStart >= 0) {
+            int contentStart = blockStart + header.length();
+            int contentEnd = text.indexOf(footer, contentStart);
+            if (contentEnd < 0) {
                 throw new IllegalArgumentException("a " + label + " in it is cut off");
             }
-            found.add(Base64.getMimeDecoder()
-                    .decode(text.substring(content, stop).getBytes(StandardCharsets.ISO_8859_1)));
-            at = text.indexOf(begin, stop);
+            blocks.add(Base64.getMimeDecoder()
+                    .decode(text.substring(contentStart, contentEnd).getBytes(StandardCharsets.ISO_8859_1)));
+            blockStart = text.indexOf(header, contentEnd);
         }
-        return found;
+        return blocks;
     }
 }

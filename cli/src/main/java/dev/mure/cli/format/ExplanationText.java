@@ -14,7 +14,7 @@ import java.util.Locale;
 /** Formats an explanation as human-readable text or as a document. The wording comes from the managers. */
 public final class ExplanationText {
     /** Maximum number of names in a line; more would not be useful. */
-    private static final int MOST_NAMES = 3;
+    private static final int MAX_NAMES = 3;
 
     private ExplanationText() {}
 
@@ -22,12 +22,12 @@ public final class ExplanationText {
     public static List<String> brief(Explanation explanation) {
         List<String> lines = new ArrayList<>();
         lines.add(subject(explanation) + ": " + explanation.getSummary().replace('\n', ' '));
-        lines.addAll(step(explanation));
+        lines.addAll(nextStep(explanation));
         return lines;
     }
 
     /** Returns the full explanation. */
-    public static List<String> whole(Explanation explanation) {
+    public static List<String> detailed(Explanation explanation) {
         List<String> lines = new ArrayList<>();
         lines.add(subject(explanation) + ": " + explanation.getSummary().replace('\n', ' '));
         for (String detail : explanation.getDetailsList()) {
@@ -37,9 +37,9 @@ public final class ExplanationText {
             lines.add("  | " + line);
         }
         if (explanation.hasNextTry()) {
-            lines.add("  tried again in " + GoDuration.print(Duration.ofSeconds(seconds(explanation))));
+            lines.add("  tried again in " + GoDuration.format(Duration.ofSeconds(secondsUntilRetry(explanation))));
         }
-        lines.addAll(step(explanation));
+        lines.addAll(nextStep(explanation));
         return lines;
     }
 
@@ -77,11 +77,11 @@ public final class ExplanationText {
         return origins;
     }
 
-    private static long seconds(Explanation explanation) {
+    private static long secondsUntilRetry(Explanation explanation) {
         return Math.max(1, DockerText.of(explanation.getNextTry()).plusMillis(999).toSeconds());
     }
 
-    private static List<String> step(Explanation explanation) {
+    private static List<String> nextStep(Explanation explanation) {
         List<String> lines = new ArrayList<>();
         if (!explanation.getStep().isEmpty()) {
             lines.add("  next step: " + explanation.getStep());
@@ -102,7 +102,7 @@ public final class ExplanationText {
     }
 
     private static String names(Explanation explanation) {
-        if (explanation.getOthersCount() >= MOST_NAMES) {
+        if (explanation.getOthersCount() >= MAX_NAMES) {
             return explanation.getName() + " and " + explanation.getOthersCount() + " more";
         }
         List<String> names = new ArrayList<>(List.of(explanation.getName()));

@@ -60,6 +60,6 @@ public final class HumanDuration {
 
     /** Formats an estimate, rounded to whole seconds and at least one second. */
     public static String about(Duration duration) {
-        return "about " + GoDuration.print(Duration.ofSeconds(Math.max(1, duration.plusMillis(500).toSeconds())));
+        return "about " + GoDuration.format(Duration.ofSeconds(Math.max(1, duration.plusMillis(500).toSeconds())));
     }
 }

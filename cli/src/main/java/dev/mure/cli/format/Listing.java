@@ -48,13 +48,13 @@ public final class Listing {
      */
     public String print(@Nullable String format) {
         if (format == null || format.isEmpty() || format.equals("table")) {
-            return usualTable();
+            return defaultTable();
         }
         if (format.equals("json")) {
             return json();
         }
         if (format.startsWith("table ")) {
-            return tableOf(parse(format.substring("table ".length())));
+            return templateTable(parse(format.substring("table ".length())));
         }
         Template template = parse(format);
         StringBuilder text = new StringBuilder();
@@ -69,7 +69,7 @@ public final class Listing {
         return format == null || format.isEmpty() || format.equals("table") || format.startsWith("table ");
     }
 
-    private String usualTable() {
+    private String defaultTable() {
         int shown = 0;
         for (Column column : columns) {
             shown += column.shown() ? 1 : 0;
@@ -100,12 +100,12 @@ public final class Listing {
     private String json() {
         StringBuilder text = new StringBuilder();
         for (Object[] row : rows) {
-            text.append(JsonTreeWriter.compact(new TreeMap<>(fields(row).shown()))).append('\n');
+            text.append(JsonTreeWriter.compact(new TreeMap<>(fields(row).jsonFields()))).append('\n');
         }
         return text.toString();
     }
 
-    private String tableOf(Template template) {
+    private String templateTable(Template template) {
         TemplateObject headers = new TemplateObject();
         for (Column column : columns) {
             headers.put(column.field(), column.header());

@@ -28,12 +28,12 @@ public final class NaturalOrder {
     }
 
     private static int compareNumbers(String left, String right) {
-        String a = withoutZeros(left);
-        String b = withoutZeros(right);
+        String a = stripLeadingZeros(left);
+        String b = stripLeadingZeros(right);
         return a.length() != b.length() ? Integer.compare(a.length(), b.length()) : a.compareTo(b);
     }
 
-    private static String withoutZeros(String digits) {
+    private static String stripLeadingZeros(String digits) {
         int from = 0;
         while (from < digits.length() - 1 && digits.charAt(from) == '0') {
             from++;

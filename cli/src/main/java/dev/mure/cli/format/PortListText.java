@@ -31,7 +31,7 @@ public final class PortListText {
         StringBuilder text = new StringBuilder();
         int from = 0;
         for (int i = 1; i <= sorted.size(); i++) {
-            if (i == sorted.size() || !goesOn(sorted, from, i)) {
+            if (i == sorted.size() || !extendsRange(sorted, from, i)) {
                 text.append(text.isEmpty() ? "" : ", ").append(range(sorted.get(from), sorted.get(i - 1)));
                 from = i;
             }
@@ -40,7 +40,7 @@ public final class PortListText {
     }
 
     /** True if the port at index {@code next} extends the range that starts at index {@code from}. */
-    private static boolean goesOn(List<IngressPort> ports, int from, int next) {
+    private static boolean extendsRange(List<IngressPort> ports, int from, int next) {
         IngressPort first = ports.get(from);
         IngressPort port = ports.get(next);
         int step = next == from + 1
@@ -52,8 +52,8 @@ public final class PortListText {
     }
 
     private static String range(IngressPort first, IngressPort last) {
-        String where = first.getOnlyAt().indexOf(':') < 0 ? first.getOnlyAt() : "[" + first.getOnlyAt() + "]";
-        return (where.isEmpty() ? "*" : where) + ":" + range(first.getPublishedPort(), last.getPublishedPort()) + "->"
+        String address = first.getOnlyAt().indexOf(':') < 0 ? first.getOnlyAt() : "[" + first.getOnlyAt() + "]";
+        return (address.isEmpty() ? "*" : address) + ":" + range(first.getPublishedPort(), last.getPublishedPort()) + "->"
                 + range(first.getTargetPort(), last.getTargetPort()) + "/" + DockerText.of(first.getProtocol());
     }
 

@@ -11,7 +11,7 @@ import java.time.Instant;
 /** Describes why a task is not running, and its crash loop after several consecutive failures. */
 public final class TaskProblemText {
     /** A single restart is not reported as a crash loop. */
-    private static final int FEWEST_RESTARTS = 2;
+    private static final int MIN_CRASH_LOOP_RESTARTS = 2;
 
     private TaskProblemText() {}
 
@@ -19,12 +19,12 @@ public final class TaskProblemText {
      * Describes the problem, for example {@code task: non-zero exit (1); crash loop: 4 restarts in a row}; empty if
      * there is none.
      */
-    public static String words(TaskView view) {
+    public static String describe(TaskView view) {
         String error = view.getTask().getStatus().getError();
-        String why = view.getTrouble().isEmpty() ? error : view.getTrouble();
+        String reason = view.getTrouble().isEmpty() ? error : view.getTrouble();
         // A task's own error takes precedence; the crash loop is reported while the task waits to start.
         String loop = error.isEmpty() ? crashLoop(view.getTask()) : "";
-        return why + (why.isEmpty() || loop.isEmpty() ? "" : "; ") + loop;
+        return reason + (reason.isEmpty() || loop.isEmpty() ? "" : "; ") + loop;
     }
 
     /**
@@ -32,23 +32,23 @@ public final class TaskProblemText {
      *
      * @param now compared with the task's status time, which is recorded on both the state clock and the wall clock
      */
-    public static String words(TaskView view, Instant now) {
-        String words = words(view);
+    public static String describe(TaskView view, Instant now) {
+        String description = describe(view);
         Task task = view.getTask();
         if (crashLoop(task).isEmpty() || !task.getStatus().getError().isEmpty() || !task.getStatus().hasAt()
                 || task.getStatus().getClockMillis() == 0) {
-            return words;
+            return description;
         }
-        Duration left = Duration
+        Duration remaining = Duration
                 .ofMillis(task.getRestart().getNotBeforeClockMillis() - task.getStatus().getClockMillis())
                 .minus(DockerText.since(task.getStatus().getAt(), now));
-        long seconds = (left.toMillis() + 999) / 1000;
-        return words + (seconds > 0 ? ", next in " + GoDuration.print(Duration.ofSeconds(seconds)) : ", next is due");
+        long seconds = (remaining.toMillis() + 999) / 1000;
+        return description + (seconds > 0 ? ", next in " + GoDuration.format(Duration.ofSeconds(seconds)) : ", next is due");
     }
 
     private static String crashLoop(Task task) {
-        boolean waits = task.getDesired().getState() == TaskState.TASK_STATE_READY;
-        return waits && task.getRestart().getInARow() >= FEWEST_RESTARTS
+        boolean waiting = task.getDesired().getState() == TaskState.TASK_STATE_READY;
+        return waiting && task.getRestart().getInARow() >= MIN_CRASH_LOOP_RESTARTS
                 ? "crash loop: " + task.getRestart().getInARow() + " restarts in a row"
                 : "";
     }

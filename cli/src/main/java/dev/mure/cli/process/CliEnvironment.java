@@ -24,19 +24,19 @@ public record CliEnvironment(InputStream in, PrintStream out, PrintStream err, M
         RandomIds ids, Screen screen, InterruptHooks interrupts) {
 
     /** Returns a copy with the variable set. */
-    public CliEnvironment with(String name, String value) {
-        Map<String, String> more = new HashMap<>(variables);
-        more.put(name, value);
-        return new CliEnvironment(in, out, err, more, time, ids, screen, interrupts);
+    public CliEnvironment withVariable(String name, String value) {
+        Map<String, String> updated = new HashMap<>(variables);
+        updated.put(name, value);
+        return new CliEnvironment(in, out, err, updated, time, ids, screen, interrupts);
     }
 
     /** Returns a copy with another standard input. */
-    public CliEnvironment reading(InputStream input) {
+    public CliEnvironment withInput(InputStream input) {
         return new CliEnvironment(input, out, err, variables, time, ids, screen, interrupts);
     }
 
     /** Returns a copy for a nested part of the run, with the given screen and without interrupt hooks of its own. */
-    public CliEnvironment inside(Screen otherScreen) {
+    public CliEnvironment nested(Screen otherScreen) {
         return new CliEnvironment(in, out, err, variables, time, ids, otherScreen, InterruptHooks.NONE);
     }
 

@@ -30,11 +30,11 @@ public final class ExitCode {
             "Interrupted with Ctrl-C. What was asked for goes on in the cluster.");
 
     private final int number;
-    private final String meaning;
+    private final String description;
 
-    private ExitCode(int number, String meaning) {
+    private ExitCode(int number, String description) {
         this.number = number;
-        this.meaning = meaning;
+        this.description = description;
     }
 
     /** Returns Mure's own exit codes in numeric order. */
@@ -44,13 +44,13 @@ public final class ExitCode {
     }
 
     /** Returns the exit code of a process that was run on the user's behalf. */
-    public static ExitCode ofProgram(int number) {
+    public static ExitCode ofProcess(int number) {
         return number == OK.number ? OK : new ExitCode(number, "What the program ended with.");
     }
 
     /** Returns the description shown in the manual. */
-    public String meaning() {
-        return meaning;
+    public String description() {
+        return description;
     }
 
     /** Returns the exit status passed to the operating system. */

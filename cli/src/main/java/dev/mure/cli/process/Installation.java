@@ -11,7 +11,7 @@ import java.util.Optional;
 public record Installation(Path root) {
 
     /** Returns the installation of this process; empty unless it was started by {@code bin/mure}. */
-    public static Optional<Installation> ofThisProcess() {
+    public static Optional<Installation> current() {
         return Optional.ofNullable(System.getProperty("mure.launcher"))
                 .map(launcher -> new Installation(Path.of(launcher, "../..").normalize()));
     }

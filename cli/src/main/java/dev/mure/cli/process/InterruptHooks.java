@@ -10,23 +10,23 @@ public interface InterruptHooks {
     }
 
     /** Runs the action if the process is terminated before the returned registration is closed. */
-    Registration before(Runnable lastAct);
+    Registration register(Runnable action);
 
     /** No-op hooks, for a run that is never interrupted externally or whose creator handles interruption. */
     InterruptHooks NONE = new InterruptHooks() {
         @Override
-        public Registration before(Runnable lastAct) {
+        public Registration register(Runnable action) {
             return () -> {};
         }
     };
 
     /** Uses the shutdown hooks of this JVM. The JVM itself exits with 130 after Ctrl-C. */
-    InterruptHooks OF_THIS_PROCESS = new InterruptHooks() {
+    InterruptHooks SYSTEM = new InterruptHooks() {
         @Override
-        public Registration before(Runnable lastAct) {
+        public Registration register(Runnable action) {
             Thread hook = new Thread(() -> {
                 try {
-                    lastAct.run();
+                    action.run();
                 } catch (BrokenPipeException | CommandException e) {
                     // The process is exiting, so the error cannot be reported.
                 }

@@ -31,7 +31,7 @@ public interface Screen {
     };
 
     /** The terminal that this process was started from. The launcher script detects it, because the JDK cannot. */
-    Screen OF_THIS_PROCESS = new Screen() {
+    Screen SYSTEM = new Screen() {
         @Override
         public boolean isTerminal() {
             return "true".equals(System.getProperty("mure.terminal"));

@@ -17,34 +17,34 @@ import java.util.List;
  */
 public final class StandardStream extends OutputStream {
     /** Link targets of file descriptors whose reader can go away. */
-    private static final List<String> READERS = List.of("pipe:", "socket:", "/dev/pts/", "/dev/tty");
+    private static final List<String> PIPE_LIKE_PREFIXES = List.of("pipe:", "socket:", "/dev/pts/", "/dev/tty");
 
     private final OutputStream file;
     private final Path descriptor;
     /** False for standard error, because its own write failures cannot be reported anywhere. */
-    private final boolean mayFail;
+    private final boolean throwsOnError;
 
-    private StandardStream(OutputStream file, Path descriptor, boolean mayFail) {
+    private StandardStream(OutputStream file, Path descriptor, boolean throwsOnError) {
         this.file = file;
         this.descriptor = descriptor;
-        this.mayFail = mayFail;
+        this.throwsOnError = throwsOnError;
     }
 
     /** Returns standard output. */
     public static PrintStream out() {
-        return to(new FileOutputStream(FileDescriptor.out), Path.of("/proc/self/fd/1"), true, 8192);
+        return wrap(new FileOutputStream(FileDescriptor.out), Path.of("/proc/self/fd/1"), true, 8192);
     }
 
     /** Returns standard error. */
     public static PrintStream err() {
-        return to(new FileOutputStream(FileDescriptor.err), Path.of("/proc/self/fd/2"), false, 512);
+        return wrap(new FileOutputStream(FileDescriptor.err), Path.of("/proc/self/fd/2"), false, 512);
     }
 
     /**
      * @param descriptor the symbolic link that identifies what {@code file} writes to
      */
-    static PrintStream to(OutputStream file, Path descriptor, boolean mayFail, int bufferSize) {
-        return new PrintStream(new BufferedOutputStream(new StandardStream(file, descriptor, mayFail), bufferSize),
+    static PrintStream wrap(OutputStream file, Path descriptor, boolean throwsOnError, int bufferSize) {
+        return new PrintStream(new BufferedOutputStream(new StandardStream(file, descriptor, throwsOnError), bufferSize),
                 false, StandardCharsets.UTF_8);
     }
 
@@ -64,19 +64,19 @@ public final class StandardStream extends OutputStream {
         try {
             file.write(bytes, offset, length);
         } catch (IOException e) {
-            if (leadsToReader()) {
+            if (isPipeLike()) {
                 throw new BrokenPipeException();
             }
-            if (mayFail) {
+            if (throwsOnError) {
                 throw new CommandException(ExitCode.FAILURE, "the output can't be written: " + e.getMessage());
             }
         }
     }
 
-    private boolean leadsToReader() {
+    private boolean isPipeLike() {
         try {
             String target = Files.readSymbolicLink(descriptor).toString();
-            return READERS.stream().anyMatch(target::startsWith);
+            return PIPE_LIKE_PREFIXES.stream().anyMatch(target::startsWith);
         } catch (IOException e) {
             // Without `/proc`, assume the more likely cause: a broken pipe.
             return true;

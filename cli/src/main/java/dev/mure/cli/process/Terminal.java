@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
  * terminal library takes longer than the rest of the startup.
  */
 public final class Terminal implements AutoCloseable {
-    private final String settings;
+    private final String originalSettings;
     private final TerminalSize size;
     private boolean restored;
 
-    private Terminal(String settings, TerminalSize size) {
-        this.settings = settings;
+    private Terminal(String originalSettings, TerminalSize size) {
+        this.originalSettings = originalSettings;
         this.size = size;
     }
 
     /** Switches the terminal on standard input to raw mode; returns empty if standard input is not a terminal. */
-    public static Optional<Terminal> takeOver() {
+    public static Optional<Terminal> enterRawMode() {
         List<String> lines = run("stty -g && stty size && stty raw -echo");
         return lines.size() < 2 ? Optional.empty() : Optional.of(new Terminal(lines.getFirst(), size(lines.get(1))));
     }
@@ -35,7 +35,7 @@ public final class Terminal implements AutoCloseable {
     }
 
     /** Returns the size of the controlling terminal, or an empty size if there is no terminal. */
-    public static TerminalSize sizeOfScreen() {
+    public static TerminalSize screenSize() {
         List<String> lines = run("stty size </dev/tty");
         return lines.isEmpty() ? TerminalSize.getDefaultInstance() : size(lines.getFirst());
     }
@@ -44,20 +44,20 @@ public final class Terminal implements AutoCloseable {
     public static void onResize(Consumer<TerminalSize> listener) {
         // sun.misc.Signal is JDK-internal and has no replacement. If it is missing, resizes are ignored.
         try {
-            Class<?> signal = Class.forName("sun.misc.Signal");
-            Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            Object told = Proxy.newProxyInstance(Terminal.class.getClassLoader(), new Class<?>[]{handler},
+            Class<?> signalClass = Class.forName("sun.misc.Signal");
+            Class<?> handlerClass = Class.forName("sun.misc.SignalHandler");
+            Object signalHandler = Proxy.newProxyInstance(Terminal.class.getClassLoader(), new Class<?>[]{handlerClass},
                     (_, method, _) -> {
                         if (method.getName().equals("handle")) {
-                            TerminalSize size = sizeOfScreen();
+                            TerminalSize size = screenSize();
                             if (size.getRows() > 0) {
                                 listener.accept(size);
                             }
                         }
                         return null;
                     });
-            Object _ = signal.getMethod("handle", signal, handler)
-                    .invoke(null, signal.getConstructor(String.class).newInstance("WINCH"), told);
+            Object _ = signalClass.getMethod("handle", signalClass, handlerClass)
+                    .invoke(null, signalClass.getConstructor(String.class).newInstance("WINCH"), signalHandler);
         } catch (ReflectiveOperationException e) {
             // Best effort; see above.
         }
@@ -78,8 +78,8 @@ public final class Terminal implements AutoCloseable {
             Process process = new ProcessBuilder("/bin/sh", "-c", command).redirectInput(Redirect.INHERIT)
                     .redirectError(Redirect.DISCARD)
                     .start();
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return process.waitFor() == 0 ? said.lines().toList() : List.of();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return process.waitFor() == 0 ? output.lines().toList() : List.of();
         } catch (IOException e) {
             return List.of();
         } catch (InterruptedException e) {
@@ -93,12 +93,12 @@ public final class Terminal implements AutoCloseable {
     public synchronized void close() {
         if (!restored) {
             restored = true;
-            List<String> _ = run("stty " + settings);
+            List<String> _ = run("stty " + originalSettings);
         }
     }
 
     /** Restores the terminal's original settings; a no-op for null. */
-    public static void giveBack(@Nullable Terminal terminal) {
+    public static void restore(@Nullable Terminal terminal) {
         if (terminal != null) {
             terminal.close();
         }

@@ -15,7 +15,7 @@ public interface TimeSource {
     long nanoTime();
 
     /** Sleeps for the duration; returns early if the thread is interrupted. */
-    void pause(Duration duration);
+    void sleep(Duration duration);
 
     /** The system clocks. */
     TimeSource SYSTEM = new TimeSource() {
@@ -30,10 +30,10 @@ public interface TimeSource {
         }
 
         @Override
-        public void pause(Duration duration) {
-            Deadline end = Deadline.in(duration);
-            while (!end.isOver() && !Thread.currentThread().isInterrupted()) {
-                LockSupport.parkNanos(end.left().toNanos());
+        public void sleep(Duration duration) {
+            Deadline deadline = Deadline.after(duration);
+            while (!deadline.isExpired() && !Thread.currentThread().isInterrupted()) {
+                LockSupport.parkNanos(deadline.remaining().toNanos());
             }
         }
     };

@@ -32,22 +32,22 @@ public final class Convergence {
     private final String name;
     private final ConvergenceGoal goal;
 
-    private @Nullable ServiceProgress newest;
-    private long newestNanos;
+    private @Nullable ServiceProgress latest;
+    private long latestNanos;
     /** Time since which all tasks have been running or complete; valid only while {@link #allRunning}. */
-    private long allRunSinceNanos;
-    private boolean allRun;
+    private long allRunningSinceNanos;
+    private boolean allRunning;
     private boolean failureDetected;
     /**
      * Highest number of tasks that were converged at the same time while no rollout was in progress. The next field is
      * the time of that progress.
      */
-    private int mostAsAsked = -1;
+    private int maxConverged = -1;
     private long progressSinceNanos;
     /** Reason for the rollback, as reported when the rollback started. */
-    private String rollback = "";
+    private String rollbackReason = "";
     private boolean sawUpdate;
-    private final WaitReasonTracker waiting = new WaitReasonTracker();
+    private final WaitReasonTracker waitReasons = new WaitReasonTracker();
 
     /**
      * @param name the service name as the user typed it
@@ -60,41 +60,41 @@ public final class Convergence {
 
     /** Records a progress update from a manager. */
     public void observe(ServiceProgress progress, long nowNanos) {
-        newest = progress;
-        newestNanos = nowNanos;
-        int asAsked = SlotLines.asAsked(progress);
-        boolean run = asAsked == SlotLines.slots(progress);
-        if (run && !allRun) {
-            allRunSinceNanos = nowNanos;
+        latest = progress;
+        latestNanos = nowNanos;
+        int converged = SlotLines.convergedCount(progress);
+        boolean allConverged = converged == SlotLines.slotCount(progress);
+        if (allConverged && !allRunning) {
+            allRunningSinceNanos = nowNanos;
             failureDetected = false;
-        } else if (!run && allRun) {
+        } else if (!allConverged && allRunning) {
             failureDetected = true;
         }
-        allRun = run;
+        allRunning = allConverged;
         RolloutState state = state(progress.getService());
-        if (isUnderWay(state)) {
-            mostAsAsked = -1;
-        } else if (asAsked > mostAsAsked) {
-            mostAsAsked = asAsked;
+        if (isInProgress(state)) {
+            maxConverged = -1;
+        } else if (converged > maxConverged) {
+            maxConverged = converged;
             progressSinceNanos = nowNanos;
         }
-        waiting.observe(progress.getRollout().getWaitingForList(), nowNanos);
+        waitReasons.observe(progress.getRollout().getWaitingForList(), nowNanos);
         sawUpdate |= state == RolloutState.ROLLOUT_STATE_UPDATING;
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            rollback = progress.getService().getRollout().getMessage();
+            rollbackReason = progress.getService().getRollout().getMessage();
         } else if (state == RolloutState.ROLLOUT_STATE_UPDATING) {
-            rollback = "";
+            rollbackReason = "";
         }
     }
 
     /** Returns the outcome so far, which determines whether the command can exit. */
-    public ConvergenceResult verdict(long nowNanos) {
-        if (newest == null) {
+    public ConvergenceResult evaluate(long nowNanos) {
+        if (latest == null) {
             return new ConvergenceResult.Pending();
         }
-        ServiceView service = newest.getService();
+        ServiceView service = latest.getService();
         RolloutState state = state(service);
-        if (isReplaced(service, state)) {
+        if (isSuperseded(service, state)) {
             return new ConvergenceResult.Stopped(ExitCode.FAILURE,
                     "service update replaced: revision " + service.getRevision() + " was asked for in the meantime",
                     List.of());
@@ -107,61 +107,61 @@ public final class Convergence {
                             : ExitCode.PAUSED,
                     "service update paused: ", rollout);
             case ROLLOUT_STATE_ROLLBACK_PAUSED -> stopped(
-                    isPlanned(rollout.getPauseCause()) ? ExitCode.PAUSED : ExitCode.ROLLBACK_FAILED,
+                    isIntentional(rollout.getPauseCause()) ? ExitCode.PAUSED : ExitCode.ROLLBACK_FAILED,
                     "service rollback paused: ", rollout);
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> new ConvergenceResult.Pending();
             case ROLLOUT_STATE_COMPLETED ->
-                    goal instanceof ConvergenceGoal.Stable ? afterWatching(nowNanos) : new ConvergenceResult.Done();
+                    goal instanceof ConvergenceGoal.Stable ? evaluateStability(nowNanos) : new ConvergenceResult.Done();
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> switch (goal) {
                 case ConvergenceGoal.Stable() -> sawUpdate
                         ? stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout)
-                        : afterWatching(nowNanos);
-                case ConvergenceGoal.TakenBack(_) -> new ConvergenceResult.Done();
+                        : evaluateStability(nowNanos);
+                case ConvergenceGoal.RolledBack(_) -> new ConvergenceResult.Done();
                 case ConvergenceGoal.Updated(_) -> stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout);
-                case ConvergenceGoal.RolloutOver() -> sawUpdate || rollout.hasFailure()
+                case ConvergenceGoal.RolloutFinished() -> sawUpdate || rollout.hasFailure()
                         ? stopped(ExitCode.ROLLED_BACK, "service rolled back: ", rollout)
                         : new ConvergenceResult.Done();
             };
-            case ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> afterWatching(nowNanos);
+            case ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> evaluateStability(nowNanos);
         };
     }
 
-    private ConvergenceResult afterWatching(long nowNanos) {
-        if (newest == null) {
+    private ConvergenceResult evaluateStability(long nowNanos) {
+        if (latest == null) {
             return new ConvergenceResult.Pending();
         }
-        if (isCompleted(newest) || (allRun && watchLeft(nowNanos) <= 0)) {
+        if (isCompleted(latest) || (allRunning && remainingMonitorNanos(nowNanos) <= 0)) {
             return new ConvergenceResult.Done();
         }
-        int givenUp = SlotLines.givenUp(newest);
-        if (givenUp > 0 && SlotLines.asAsked(newest) + givenUp == SlotLines.slots(newest)) {
-            return notStable(newest, "nothing starts the others again");
+        int permanentlyFailed = SlotLines.permanentlyFailedCount(latest);
+        if (permanentlyFailed > 0 && SlotLines.convergedCount(latest) + permanentlyFailed == SlotLines.slotCount(latest)) {
+            return notStable(latest, "nothing starts the others again");
         }
-        if (SlotLines.isJob(newest) && newest.getService().getRunningTasks() > 0) {
+        if (SlotLines.isJob(latest) && latest.getService().getRunningTasks() > 0) {
             // The progress deadline does not apply while a job is running.
             progressSinceNanos = nowNanos;
         }
         Duration deadline = progressDeadline();
         return nowNanos - progressSinceNanos > deadline.toNanos()
-                ? notStable(newest, "without progress for " + GoDuration.print(deadline))
+                ? notStable(latest, "without progress for " + GoDuration.format(deadline))
                 : new ConvergenceResult.Pending();
     }
 
-    private ConvergenceResult notStable(ServiceProgress progress, String why) {
-        return new ConvergenceResult.Stopped(ExitCode.TIMED_OUT, "service not stable: " + SlotLines.asAsked(progress) + " out of "
-                + SlotLines.slots(progress) + (SlotLines.isJob(progress) ? " tasks are complete, " : " tasks run, ")
-                + why,
-                whatIsWrong(progress));
+    private ConvergenceResult notStable(ServiceProgress progress, String reason) {
+        return new ConvergenceResult.Stopped(ExitCode.TIMED_OUT, "service not stable: " + SlotLines.convergedCount(progress) + " out of "
+                + SlotLines.slotCount(progress) + (SlotLines.isJob(progress) ? " tasks are complete, " : " tasks run, ")
+                + reason,
+                problemLines(progress));
     }
 
     /** True if all tasks have completed, so that nothing is left to monitor. */
     private static boolean isCompleted(ServiceProgress progress) {
-        return SlotLines.slots(progress) > 0 && SlotLines.completed(progress) == SlotLines.slots(progress);
+        return SlotLines.slotCount(progress) > 0 && SlotLines.completedCount(progress) == SlotLines.slotCount(progress);
     }
 
-    private List<String> whatIsWrong(ServiceProgress progress) {
+    private List<String> problemLines(ServiceProgress progress) {
         List<String> lines = new ArrayList<>();
-        for (SlotLine slot : SlotLines.of(progress, SlotLines.slots(progress))) {
+        for (SlotLine slot : SlotLines.of(progress, SlotLines.slotCount(progress))) {
             if (!slot.error().isEmpty() && lines.size() < MAX_ERROR_LINES) {
                 lines.add(slot.id() + ": " + slot.error());
             }
@@ -174,50 +174,50 @@ public final class Convergence {
      * True if another request has superseded the revision being followed. A rollback does not count: it is an outcome
      * of the update.
      */
-    private boolean isReplaced(ServiceView service, RolloutState state) {
-        long wanted = switch (goal) {
+    private boolean isSuperseded(ServiceView service, RolloutState state) {
+        long targetRevision = switch (goal) {
             case ConvergenceGoal.Updated(long revision) -> revision;
-            case ConvergenceGoal.TakenBack(long revision) -> revision;
-            case ConvergenceGoal.Stable(),ConvergenceGoal.RolloutOver() -> 0;
+            case ConvergenceGoal.RolledBack(long revision) -> revision;
+            case ConvergenceGoal.Stable(),ConvergenceGoal.RolloutFinished() -> 0;
         };
-        return wanted != 0 && service.getRevision() != wanted && !isRollback(state);
+        return targetRevision != 0 && service.getRevision() != targetRevision && !isRollback(state);
     }
 
-    private ConvergenceResult stopped(ExitCode exitCode, String docker, Rollout rollout) {
+    private ConvergenceResult stopped(ExitCode exitCode, String messagePrefix, Rollout rollout) {
         List<String> details = new ArrayList<>();
-        boolean planned = isPlanned(rollout.getPauseCause());
-        if (!planned) {
+        boolean intentional = isIntentional(rollout.getPauseCause());
+        if (!intentional) {
             details.addAll(FailureReport.of(serviceName(), rollout.getFailure()));
         }
-        if (planned) {
-            details.add(howToGoOn(name));
+        if (intentional) {
+            details.add(resumeHint(name));
         }
-        return new ConvergenceResult.Stopped(exitCode, docker + rollout.getMessage(), details);
+        return new ConvergenceResult.Stopped(exitCode, messagePrefix + rollout.getMessage(), details);
     }
 
     /** Returns the progress to display; null before the first update from a manager. */
-    public @Nullable ProgressSnapshot picture(long nowNanos) {
-        if (newest == null) {
+    public @Nullable ProgressSnapshot snapshot(long nowNanos) {
+        if (latest == null) {
             return null;
         }
-        int slots = SlotLines.slots(newest);
-        String count = Math.min(SlotLines.asAsked(newest), slots) + " out of " + slots;
-        String overall = SlotLines.isJob(newest)
+        int slots = SlotLines.slotCount(latest);
+        String count = Math.min(SlotLines.convergedCount(latest), slots) + " out of " + slots;
+        String overall = SlotLines.isJob(latest)
                 ? "job progress: " + count + " complete"
-                : (followsRollback(newest.getService())
+                : (isFollowingRollback(latest.getService())
                         ? "overall progress: rolling back update: "
                         : "overall progress: ") + count + " tasks";
-        boolean underWay = isUnderWay(state(newest.getService()));
-        Verification verification = verification(newest, nowNanos);
+        boolean inProgress = isInProgress(state(latest.getService()));
+        Verification verification = verification(latest, nowNanos);
         // The verification line already shows that tasks are being monitored.
-        boolean waits = underWay && !(verification instanceof ProgressSnapshot.Waiting);
-        return new ProgressSnapshot(rollback, overall, slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(newest, slots),
-                waits ? waiting.lines(nowNanos) : List.of(), underWay ? left(newest, nowNanos) : Optional.empty(),
+        boolean showWaitReasons = inProgress && !(verification instanceof ProgressSnapshot.Waiting);
+        return new ProgressSnapshot(rollbackReason, overall, slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(latest, slots),
+                showWaitReasons ? waitReasons.lines(nowNanos) : List.of(), inProgress ? estimateRemaining(latest, nowNanos) : Optional.empty(),
                 verification);
     }
 
     /** Returns a note on why no task runs or the service is not fully reachable; empty if there is nothing to add. */
-    private String remark(ServiceProgress progress) {
+    private String convergedNote(ServiceProgress progress) {
         if (isCompleted(progress)) {
             return "complete: its tasks have done their work; 'mure service update --force " + serviceName()
                     + "' runs them again";
@@ -226,60 +226,60 @@ public final class Convergence {
         if (service.getTrouble().isEmpty() || service.getRunningTasks() < service.getDesiredTasks()) {
             return "";
         }
-        return (SlotLines.slots(progress) == 0 ? "no task: " : "") + service.getTrouble();
+        return (SlotLines.slotCount(progress) == 0 ? "no task: " : "") + service.getTrouble();
     }
 
-    private Optional<Duration> left(ServiceProgress progress, long nowNanos) {
+    private Optional<Duration> estimateRemaining(ServiceProgress progress, long nowNanos) {
         if (!progress.getRollout().hasEstimate()) {
             return Optional.empty();
         }
-        Duration left = DockerText.of(progress.getRollout().getEstimate()).minusNanos(nowNanos - newestNanos);
-        return Optional.of(left.compareTo(Duration.ofSeconds(1)) < 0 ? Duration.ofSeconds(1) : left);
+        Duration remaining = DockerText.of(progress.getRollout().getEstimate()).minusNanos(nowNanos - latestNanos);
+        return Optional.of(remaining.compareTo(Duration.ofSeconds(1)) < 0 ? Duration.ofSeconds(1) : remaining);
     }
 
     private Verification verification(ServiceProgress progress, long nowNanos) {
-        ConvergenceResult verdict = verdict(nowNanos);
+        ConvergenceResult result = evaluate(nowNanos);
         RolloutState state = state(progress.getService());
-        if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && followsRollback(progress.getService())
-                && !(verdict instanceof ConvergenceResult.Pending)) {
+        if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED && isFollowingRollback(progress.getService())
+                && !(result instanceof ConvergenceResult.Pending)) {
             return new ProgressSnapshot.Converged(name, "rollback: " + progress.getService().getRollout().getMessage());
         }
-        if (verdict instanceof ConvergenceResult.Done) {
-            return new ProgressSnapshot.Converged(name, remark(progress));
+        if (result instanceof ConvergenceResult.Done) {
+            return new ProgressSnapshot.Converged(name, convergedNote(progress));
         }
-        if (!allRun) {
-            return failureDetected ? new ProgressSnapshot.FailureDetected() : new ProgressSnapshot.NotYet();
+        if (!allRunning) {
+            return failureDetected ? new ProgressSnapshot.FailureDetected() : new ProgressSnapshot.NotStarted();
         }
-        if (verdict instanceof ConvergenceResult.Stopped) {
-            return new ProgressSnapshot.NotYet();
+        if (result instanceof ConvergenceResult.Stopped) {
+            return new ProgressSnapshot.NotStarted();
         }
-        long rolloutWatches =
+        long remainingMonitorMillis =
                 progress.getService().getRollout().getWatchUntilClockMillis() - progress.getClockMillis();
-        if (isUnderWay(state) && rolloutWatches <= 0) {
-            return new ProgressSnapshot.NotYet();
+        if (isInProgress(state) && remainingMonitorMillis <= 0) {
+            return new ProgressSnapshot.NotStarted();
         }
-        long left = isUnderWay(state)
-                ? rolloutWatches * 1_000_000 - (nowNanos - newestNanos)
-                : watchLeft(nowNanos);
-        return new ProgressSnapshot.Waiting(Math.max(1, (left + 999_999_999) / 1_000_000_000));
+        long remaining = isInProgress(state)
+                ? remainingMonitorMillis * 1_000_000 - (nowNanos - latestNanos)
+                : remainingMonitorNanos(nowNanos);
+        return new ProgressSnapshot.Waiting(Math.max(1, (remaining + 999_999_999) / 1_000_000_000));
     }
 
-    private long watchLeft(long nowNanos) {
+    private long remainingMonitorNanos(long nowNanos) {
         Duration monitor =
-                newest == null ? Duration.ZERO : DockerText.of(newest.getService().getSpec().getUpdate().getMonitor());
-        return (monitor.isZero() ? DEFAULT_MONITOR : monitor).toNanos() - (nowNanos - allRunSinceNanos);
+                latest == null ? Duration.ZERO : DockerText.of(latest.getService().getSpec().getUpdate().getMonitor());
+        return (monitor.isZero() ? DEFAULT_MONITOR : monitor).toNanos() - (nowNanos - allRunningSinceNanos);
     }
 
     private Duration progressDeadline() {
-        Duration deadline = newest == null
+        Duration deadline = latest == null
                 ? Duration.ZERO
-                : DockerText.of(newest.getService().getSpec().getUpdate().getProgressDeadline());
+                : DockerText.of(latest.getService().getSpec().getUpdate().getProgressDeadline());
         return deadline.isZero() ? DEFAULT_PROGRESS_DEADLINE : deadline;
     }
 
     private String serviceName() {
-        String known = newest == null ? "" : newest.getService().getSpec().getName();
-        return known.isEmpty() ? name : known;
+        String specName = latest == null ? "" : latest.getService().getSpec().getName();
+        return specName.isEmpty() ? name : specName;
     }
 
     /**
@@ -298,11 +298,11 @@ public final class Convergence {
     }
 
     /** Returns a hint with the commands that resume or abort a paused rollout. */
-    public static String howToGoOn(String service) {
+    public static String resumeHint(String service) {
         return "go on with 'mure rollout resume " + service + "', go back with 'mure rollout abort " + service + "'";
     }
 
-    private static boolean isUnderWay(RolloutState state) {
+    private static boolean isInProgress(RolloutState state) {
         return state == RolloutState.ROLLOUT_STATE_UPDATING || state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
     }
 
@@ -313,7 +313,7 @@ public final class Convergence {
     }
 
     /** True if the pause was requested, either explicitly or by the update policy. */
-    private static boolean isPlanned(PauseCause cause) {
+    private static boolean isIntentional(PauseCause cause) {
         return switch (cause) {
             case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE, PAUSE_CAUSE_STEP -> true;
             case PAUSE_CAUSE_UNSPECIFIED, PAUSE_CAUSE_FAILURE, PAUSE_CAUSE_NO_PROGRESS, UNRECOGNIZED -> false;
@@ -323,8 +323,8 @@ public final class Convergence {
     /**
      * True if a rollback is relevant to the goal. A command that only scales ignores a rollback that finished earlier.
      */
-    private boolean followsRollback(ServiceView service) {
+    private boolean isFollowingRollback(ServiceView service) {
         RolloutState state = state(service);
-        return isRollback(state) && (!(goal instanceof ConvergenceGoal.Stable) || isUnderWay(state) || !rollback.isEmpty());
+        return isRollback(state) && (!(goal instanceof ConvergenceGoal.Stable) || isInProgress(state) || !rollbackReason.isEmpty());
     }
 }

@@ -18,8 +18,8 @@ public sealed interface ConvergenceGoal {
      *
      * @param revision the revision that the rollback made current; 0 if unknown
      */
-    record TakenBack(long revision) implements ConvergenceGoal {}
+    record RolledBack(long revision) implements ConvergenceGoal {}
 
     /** The current rollout finishes, regardless of which request started it. */
-    record RolloutOver() implements ConvergenceGoal {}
+    record RolloutFinished() implements ConvergenceGoal {}
 }

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 /** Prints one line per relevant change, for files and pipes. Like Docker, omits the task states before RUNNING. */
 public final class LineDisplay implements ProgressDisplay {
     /** An estimate that grew by less than this is not printed again. */
-    private static final Duration SLACK = Duration.ofSeconds(5);
+    private static final Duration ESTIMATE_TOLERANCE = Duration.ofSeconds(5);
 
     private final PrintStream out;
     /** The last error or final state of each slot, so that a persistent error is printed only once. */
-    private final Map<String, SlotLine> lastWords = new HashMap<>();
+    private final Map<String, SlotLine> lastReported = new HashMap<>();
     private @Nullable ProgressSnapshot last;
 
     public LineDisplay(PrintStream out) {
@@ -25,56 +25,56 @@ public final class LineDisplay implements ProgressDisplay {
     }
 
     @Override
-    public void show(ProgressSnapshot picture) {
+    public void show(ProgressSnapshot snapshot) {
         List<String> lines = new ArrayList<>();
-        ProgressSnapshot before = last;
-        if (!picture.rollback().isEmpty() && (before == null || !before.rollback().equals(picture.rollback()))) {
-            lines.add("rollback: " + picture.rollback());
+        ProgressSnapshot previous = last;
+        if (!snapshot.rollbackReason().isEmpty() && (previous == null || !previous.rollbackReason().equals(snapshot.rollbackReason()))) {
+            lines.add("rollback: " + snapshot.rollbackReason());
         }
-        if (before == null || !before.overall().equals(picture.overall())) {
-            lines.add(picture.overall());
+        if (previous == null || !previous.overall().equals(snapshot.overall())) {
+            lines.add(snapshot.overall());
         }
-        addSlots(picture, before, lines);
-        for (String reason : picture.waitingFor()) {
-            if (before == null || !isAmong(reason, before.waitingFor())) {
+        addSlots(snapshot, previous, lines);
+        for (String reason : snapshot.waitingFor()) {
+            if (previous == null || !containsReason(reason, previous.waitingFor())) {
                 lines.add("waiting: " + reason);
             }
         }
-        if (isNews(picture.left(), before == null ? Optional.empty() : before.left())) {
-            lines.add("estimate: " + ProgressSnapshot.words(picture.left().orElse(Duration.ZERO)));
+        if (shouldPrintEstimate(snapshot.remaining(), previous == null ? Optional.empty() : previous.remaining())) {
+            lines.add("estimate: " + ProgressSnapshot.format(snapshot.remaining().orElse(Duration.ZERO)));
         }
-        if (begins(before, picture)) {
-            lines.add("verify: " + ProgressSnapshot.words(picture.verification()));
-            if (!ProgressSnapshot.end(picture.verification()).isEmpty()) {
-                lines.add(ProgressSnapshot.end(picture.verification()));
+        if (isNewVerificationPhase(previous, snapshot)) {
+            lines.add("verify: " + ProgressSnapshot.format(snapshot.verification()));
+            if (!ProgressSnapshot.note(snapshot.verification()).isEmpty()) {
+                lines.add(ProgressSnapshot.note(snapshot.verification()));
             }
         }
-        last = picture;
+        last = snapshot;
         if (!lines.isEmpty()) {
             out.append(String.join("\n", lines)).append('\n');
             out.flush();
         }
     }
 
-    private void addSlots(ProgressSnapshot picture, @Nullable ProgressSnapshot before, List<String> lines) {
-        for (int i = 0; i < picture.slots().size(); i++) {
-            SlotLine slot = picture.slots().get(i);
-            SlotLine spoken = lastWords.get(slot.id());
-            boolean isNew = before == null || i >= before.slots().size();
-            if (isNew || (!slot.error().isEmpty() && (spoken == null || !spoken.error().equals(slot.error())))) {
+    private void addSlots(ProgressSnapshot snapshot, @Nullable ProgressSnapshot previous, List<String> lines) {
+        for (int i = 0; i < snapshot.slots().size(); i++) {
+            SlotLine slot = snapshot.slots().get(i);
+            SlotLine reported = lastReported.get(slot.id());
+            boolean isNew = previous == null || i >= previous.slots().size();
+            if (isNew || (!slot.error().isEmpty() && (reported == null || !reported.error().equals(slot.error())))) {
                 // Two spaces, as in Docker's output.
                 lines.add(slot.id() + ": " + (slot.error().isEmpty() ? " " : slot.error()));
             }
             if (!slot.error().isEmpty() || slot.position() == SlotLine.END) {
-                lastWords.put(slot.id(), slot);
+                lastReported.put(slot.id(), slot);
             }
         }
     }
 
     /** True if the list contains the reason, ignoring countdowns. */
-    private static boolean isAmong(String reason, List<String> reasons) {
+    private static boolean containsReason(String reason, List<String> reasons) {
         for (String other : reasons) {
-            if (WaitReason.of(other).subject().equals(WaitReason.of(reason).subject())) {
+            if (WaitReason.of(other).withoutCountdown().equals(WaitReason.of(reason).withoutCountdown())) {
                 return true;
             }
         }
@@ -82,17 +82,17 @@ public final class LineDisplay implements ProgressDisplay {
     }
 
     /** True if the estimate is the first one, or much longer than the previous one. */
-    private static boolean isNews(Optional<Duration> left, Optional<Duration> before) {
-        if (left.isEmpty() || before.isEmpty()) {
-            return left.isPresent();
+    private static boolean shouldPrintEstimate(Optional<Duration> remaining, Optional<Duration> previous) {
+        if (remaining.isEmpty() || previous.isEmpty()) {
+            return remaining.isPresent();
         }
-        Duration grown = left.get().minus(before.get());
-        return grown.compareTo(SLACK) > 0 && grown.compareTo(before.get().dividedBy(4)) > 0;
+        Duration growth = remaining.get().minus(previous.get());
+        return growth.compareTo(ESTIMATE_TOLERANCE) > 0 && growth.compareTo(previous.get().dividedBy(4)) > 0;
     }
 
     /** True if verification has entered a new phase that has a message. A changed countdown does not count. */
-    private static boolean begins(@Nullable ProgressSnapshot before, ProgressSnapshot now) {
-        return !ProgressSnapshot.words(now.verification()).isEmpty()
-                && (before == null || before.verification().getClass() != now.verification().getClass());
+    private static boolean isNewVerificationPhase(@Nullable ProgressSnapshot previous, ProgressSnapshot current) {
+        return !ProgressSnapshot.format(current.verification()).isEmpty()
+                && (previous == null || previous.verification().getClass() != current.verification().getClass());
     }
 }

@@ -4,12 +4,12 @@ package dev.mure.cli.progress;
 public interface ProgressDisplay {
 
     /** Displays the changes since the previous snapshot. */
-    void show(ProgressSnapshot picture);
+    void show(ProgressSnapshot snapshot);
 
     /** Displays nothing. */
     ProgressDisplay QUIET = new ProgressDisplay() {
         @Override
-        public void show(ProgressSnapshot picture) {
+        public void show(ProgressSnapshot snapshot) {
             // No output in quiet mode.
         }
     };

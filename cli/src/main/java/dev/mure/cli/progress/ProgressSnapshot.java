@@ -15,8 +15,8 @@ import java.util.Optional;
  * @param remaining estimated time until the rollout completes if nothing fails; empty if unknown
  * @param verification the state of the monitoring that starts once all tasks are running
  */
-public record ProgressSnapshot(String rollback, String overall, List<SlotLine> slots, List<String> waitingFor,
-        Optional<Duration> left, Verification verification) {
+public record ProgressSnapshot(String rollbackReason, String overall, List<SlotLine> slots, List<String> waitingFor,
+        Optional<Duration> remaining, Verification verification) {
     public ProgressSnapshot {
         slots = List.copyOf(slots);
         waitingFor = List.copyOf(waitingFor);
@@ -43,7 +43,7 @@ public record ProgressSnapshot(String rollback, String overall, List<SlotLine> s
     public sealed interface Verification {}
 
     /** Not all tasks are running yet. */
-    public record NotYet() implements Verification {}
+    public record NotStarted() implements Verification {}
 
     /** The tasks must keep running for this many more seconds, rounded up. */
     public record Waiting(long seconds) implements Verification {}
@@ -58,12 +58,12 @@ public record ProgressSnapshot(String rollback, String overall, List<SlotLine> s
      * @param note an additional line: how a rollback ended (in Docker's wording), that all tasks have completed, or
      *     where a port is unreachable; empty if there is nothing to add
      */
-    public record Converged(String service, String end) implements Verification {}
+    public record Converged(String service, String note) implements Verification {}
 
     /** Returns the text after {@code verify: }; empty if there is nothing to show. */
-    static String words(Verification verification) {
+    static String format(Verification verification) {
         return switch (verification) {
-            case NotYet() -> "";
+            case NotStarted() -> "";
             case Waiting(long seconds) -> "Waiting " + seconds + " seconds to verify that tasks are stable...";
             case FailureDetected() -> "Detected task failure";
             case Converged(String service, _) -> "Service " + service + " converged";
@@ -71,12 +71,12 @@ public record ProgressSnapshot(String rollback, String overall, List<SlotLine> s
     }
 
     /** Returns the line that follows the verification line; empty if there is none. */
-    static String end(Verification verification) {
-        return verification instanceof Converged(_, String end) ? end : "";
+    static String note(Verification verification) {
+        return verification instanceof Converged(_, String note) ? note : "";
     }
 
     /** Returns the text after {@code estimate: }. */
-    static String words(Duration left) {
-        return "about " + GoDuration.print(Duration.ofSeconds(left.toSeconds())) + " left";
+    static String format(Duration remaining) {
+        return "about " + GoDuration.format(Duration.ofSeconds(remaining.toSeconds())) + " left";
     }
 }

@@ -20,7 +20,7 @@ public interface ProgressSource extends AutoCloseable {
     record Failed(CommandException failure) implements Event {}
 
     /** No event arrived within the timeout. */
-    record Nothing() implements Event {}
+    record TimedOut() implements Event {}
 
     /** Waits for the next event. */
     Event next(Duration timeout);

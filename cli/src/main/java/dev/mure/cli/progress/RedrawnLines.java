@@ -20,8 +20,8 @@ public final class RedrawnLines {
     }
 
     /** Replaces the previously drawn lines. */
-    public void show(List<String> wanted) {
-        List<String> lines = wanted.stream().map(this::cut).toList();
+    public void show(List<String> newLines) {
+        List<String> lines = newLines.stream().map(this::truncate).toList();
         if (lines.equals(drawn)) {
             return;
         }
@@ -41,10 +41,10 @@ public final class RedrawnLines {
         out.flush();
     }
 
-    private String cut(String line) {
-        int room = Math.max(1, columns - 1);
-        return line.codePointCount(0, line.length()) <= room
+    private String truncate(String line) {
+        int maxWidth = Math.max(1, columns - 1);
+        return line.codePointCount(0, line.length()) <= maxWidth
                 ? line
-                : line.substring(0, line.offsetByCodePoints(0, room - 1)) + "…";
+                : line.substring(0, line.offsetByCodePoints(0, maxWidth - 1)) + "…";
     }
 }

@@ -8,7 +8,7 @@ import java.time.Duration;
 /** Follows a service until it converges, and displays its progress. */
 public final class ServiceFollower {
     /** Interval between refreshes, so that countdowns are accurate to a fifth of a second. */
-    private static final Duration TICK = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final ProgressSource source;
     private final Convergence convergence;
@@ -30,27 +30,27 @@ public final class ServiceFollower {
      */
     public void follow() {
         while (true) {
-            switch (source.next(TICK)) {
+            switch (source.next(POLL_INTERVAL)) {
                 case ProgressSource.Changed(var progress) -> convergence.observe(progress, time.nanoTime());
                 case ProgressSource.Removed() -> throw new CommandException(ExitCode.FAILURE, "the service was removed");
                 case ProgressSource.Failed(var failure) -> throw failure;
-                case ProgressSource.Nothing() -> {
+                case ProgressSource.TimedOut() -> {
                     // No update, but timers and countdowns still advance.
                 }
             }
             long now = time.nanoTime();
-            ProgressSnapshot picture = convergence.picture(now);
-            if (picture != null) {
-                display.show(picture);
+            ProgressSnapshot snapshot = convergence.snapshot(now);
+            if (snapshot != null) {
+                display.show(snapshot);
             }
-            switch (convergence.verdict(now)) {
+            switch (convergence.evaluate(now)) {
                 case ConvergenceResult.Pending() -> {
                     // Keep polling.
                 }
                 case ConvergenceResult.Done() -> {
                     return;
                 }
-                case ConvergenceResult.Stopped stopped -> throw new RolloutStoppedErrors(stopped);
+                case ConvergenceResult.Stopped stopped -> throw new RolloutStoppedException(stopped);
             }
         }
     }

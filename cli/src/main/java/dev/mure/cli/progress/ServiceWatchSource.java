@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceWatchSource implements ProgressSource {
     /** A stream that is idle for longer than this is reopened. A new stream sends its first message immediately. */
-    private static final Duration SILENCE = Duration.ofSeconds(15);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
     /** Maximum time to retry while managers are reachable but have no leader. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(60);
     /** Maximum time to retry while no manager accepts connections; allows for a manager restart. */
-    private static final Duration RESTART = Duration.ofSeconds(3);
-    private static final Duration PAUSE = Duration.ofMillis(100);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(1);
 
     private final ControlClient client;
     private final String service;
     private final TimeSource time;
     private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(16);
     private final Thread reader;
-    private volatile @Nullable MessageStream<ServiceProgress> current;
+    private volatile @Nullable MessageStream<ServiceProgress> currentStream;
     private volatile boolean closed;
     private long minIndex;
 
@@ -60,7 +60,7 @@ public final class ServiceWatchSource implements ProgressSource {
     public Event next(Duration timeout) {
         try {
             Event event = events.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
-            return event == null ? new Nothing() : event;
+            return event == null ? new TimedOut() : event;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new Failed(new CommandException(ExitCode.INTERRUPTED, "interrupted"));
@@ -71,37 +71,37 @@ public final class ServiceWatchSource implements ProgressSource {
     public void close() {
         closed = true;
         reader.interrupt();
-        MessageStream<ServiceProgress> stream = current;
+        MessageStream<ServiceProgress> stream = currentStream;
         if (stream != null) {
             stream.close();
         }
     }
 
     private void read() {
-        int tries = 0;
-        int nobodyThere = 0;
-        long lostSince = time.nanoTime();
+        int attempts = 0;
+        int unreachable = 0;
+        long disconnectedSince = time.nanoTime();
         while (!closed) {
             try {
-                Event end = readStream(tries);
-                if (end != null) {
-                    events.put(end);
+                Event terminalEvent = readStream(attempts);
+                if (terminalEvent != null) {
+                    events.put(terminalEvent);
                     return;
                 }
-            } catch (StreamBroke e) {
+            } catch (BrokenStreamException e) {
                 if (e.hadMessages) {
-                    tries = 0;
-                    lostSince = time.nanoTime();
+                    attempts = 0;
+                    disconnectedSince = time.nanoTime();
                 }
-                tries++;
-                nobodyThere = e.nobodyThere ? nobodyThere + 1 : 0;
-                Duration timeout = nobodyThere < client.managerCount() ? TIMEOUT : RESTART;
+                attempts++;
+                unreachable = e.unreachable ? unreachable + 1 : 0;
+                Duration timeout = unreachable < client.managerCount() ? NO_LEADER_TIMEOUT : UNREACHABLE_TIMEOUT;
                 try {
-                    if (time.nanoTime() - lostSince > timeout.toNanos()) {
+                    if (time.nanoTime() - disconnectedSince > timeout.toNanos()) {
                         events.put(new Failed(client.lostContact(String.valueOf(e.getMessage()))));
                         return;
                     }
-                    time.pause(Duration.ofMillis(Math.min(PAUSE.toMillis() * tries, LONGEST_PAUSE.toMillis())));
+                    time.sleep(Duration.ofMillis(Math.min(RETRY_DELAY.toMillis() * attempts, MAX_RETRY_DELAY.toMillis())));
                 } catch (InterruptedException interrupted) {
                     return;
                 }
@@ -112,40 +112,40 @@ public final class ServiceWatchSource implements ProgressSource {
     }
 
     /** Reads one stream. Returns the terminal event, or null if the caller should open another stream. */
-    private @Nullable Event readStream(int tries) throws StreamBroke, InterruptedException {
+    private @Nullable Event readStream(int attempts) throws BrokenStreamException, InterruptedException {
         boolean hadMessages = false;
         WatchServiceRequest request =
                 WatchServiceRequest.newBuilder().setService(service).setMinIndex(minIndex).build();
-        try (MessageStream<ServiceProgress> stream = client.streams().watchService(request, tries)) {
-            current = stream;
+        try (MessageStream<ServiceProgress> stream = client.streams().watchService(request, attempts)) {
+            currentStream = stream;
             while (true) {
-                ServiceProgress progress = stream.next(SILENCE);
+                ServiceProgress progress = stream.next(IDLE_TIMEOUT);
                 if (progress == null) {
                     // A clean end: either the service was removed or this manager is shutting down. The retry reveals
                     // which.
-                    throw new StreamBroke("the stream ended", hadMessages, false);
+                    throw new BrokenStreamException("the stream ended", hadMessages, false);
                 }
                 hadMessages = true;
                 minIndex = Math.max(minIndex, progress.getIndex());
                 events.put(new Changed(progress));
             }
         } catch (IOException e) {
-            throw new StreamBroke(String.valueOf(e.getMessage()), hadMessages, e instanceof ConnectFailure);
+            throw new BrokenStreamException(String.valueOf(e.getMessage()), hadMessages, e instanceof ConnectFailure);
         } catch (ControlException e) {
             return e.code() == Code.NOT_FOUND ? new Removed() : new Failed(e);
         } finally {
-            current = null;
+            currentStream = null;
         }
     }
 
-    private static final class StreamBroke extends Exception {
+    private static final class BrokenStreamException extends Exception {
         private final boolean hadMessages;
-        private final boolean nobodyThere;
+        private final boolean unreachable;
 
-        StreamBroke(String message, boolean hadMessages, boolean nobodyThere) {
+        BrokenStreamException(String message, boolean hadMessages, boolean unreachable) {
             super(message, null, false, false);
             this.hadMessages = hadMessages;
-            this.nobodyThere = nobodyThere;
+            this.unreachable = unreachable;
         }
     }
 }

@@ -32,7 +32,7 @@ final class SlotLines {
             // Skip slots that are being removed by a scale-down, and slots of a global service whose node is down.
             if (lines.size() < slots && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
                     && !(global && view.getLost())) {
-                String id = global ? node(task) : lines.size() + 1 + "/" + slots;
+                String id = global ? shortNodeId(task) : lines.size() + 1 + "/" + slots;
                 lines.add(isCompleted(progress, view)
                         ? new SlotLine(id, DockerText.of(TaskState.TASK_STATE_COMPLETE), SlotLine.END, "")
                         : line(id, view));
@@ -45,7 +45,7 @@ final class SlotLines {
     }
 
     /** Returns the short node id, which identifies a task of a global service. */
-    private static String node(Task task) {
+    private static String shortNodeId(Task task) {
         return DockerText.shortId(task.getOnlyNodeId().isEmpty() ? task.getNodeId() : task.getOnlyNodeId());
     }
 
@@ -54,12 +54,12 @@ final class SlotLines {
             return SlotLine.blank(id);
         }
         Task task = view.getTask();
-        String error = TaskProblemText.words(view).replace('\n', ' ');
+        String error = TaskProblemText.describe(view).replace('\n', ' ');
         if (!error.isEmpty()) {
             return new SlotLine(id, "", 0, error);
         }
         int position = position(task.getStatus().getState());
-        return counts(view) && position > 0
+        return isActive(view) && position > 0
                 ? new SlotLine(id, DockerText.of(task.getStatus().getState()), position, "")
                 : SlotLine.blank(id);
     }
@@ -84,7 +84,7 @@ final class SlotLines {
     }
 
     /** True if the task is up to date, is not lost, and has a desired state of at most RUNNING. */
-    static boolean counts(TaskView view) {
+    static boolean isActive(TaskView view) {
         return view.getUpToDate() && !view.getLost()
                 && view.getTask().getDesired().getState().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE;
     }
@@ -93,7 +93,7 @@ final class SlotLines {
      * Returns the number of slots to wait for. Excludes slots bound to a node that is down, because they make no
      * progress until the node returns, which may take indefinitely.
      */
-    static int slots(ServiceProgress progress) {
+    static int slotCount(ServiceProgress progress) {
         ServiceSpec spec = progress.getService().getSpec();
         if (!isGlobal(progress)) {
             return spec.hasReplicatedJob()
@@ -108,21 +108,21 @@ final class SlotLines {
     }
 
     /** Returns the number of tasks that are running or have completed. For a job, only completed tasks count. */
-    static int asAsked(ServiceProgress progress) {
+    static int convergedCount(ServiceProgress progress) {
         if (isJob(progress)) {
-            return completed(progress);
+            return completedCount(progress);
         }
         int running = 0;
         for (TaskView view : progress.getTasksList()) {
-            if (counts(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING) {
+            if (isActive(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_RUNNING) {
                 running++;
             }
         }
-        return running + completed(progress);
+        return running + completedCount(progress);
     }
 
     /** Returns the number of tasks that have completed. */
-    static int completed(ServiceProgress progress) {
+    static int completedCount(ServiceProgress progress) {
         int completed = 0;
         for (TaskView view : progress.getTasksList()) {
             completed += isCompleted(progress, view) ? 1 : 0;
@@ -131,21 +131,21 @@ final class SlotLines {
     }
 
     /** Returns the number of slots whose task failed and will not be restarted. */
-    static int givenUp(ServiceProgress progress) {
+    static int permanentlyFailedCount(ServiceProgress progress) {
         RestartPolicy policy = progress.getService().getSpec().getTask().getRestart();
         if (policy.getCondition() != RestartPolicy.Condition.NONE && policy.getMaxAttempts() == 0) {
             return 0;
         }
-        int givenUp = 0;
+        int failed = 0;
         for (TaskView view : progress.getTasksList()) {
-            givenUp += isOver(view) && !isCompleted(progress, view) ? 1 : 0;
+            failed += isTerminated(view) && !isCompleted(progress, view) ? 1 : 0;
         }
-        return givenUp;
+        return failed;
     }
 
     /** True if the task exited with code 0 and its restart policy does not restart it in that case. */
     private static boolean isCompleted(ServiceProgress progress, TaskView view) {
-        return isOver(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_COMPLETE
+        return isTerminated(view) && view.getTask().getStatus().getState() == TaskState.TASK_STATE_COMPLETE
                 && switch (progress.getService().getSpec().getTask().getRestart().getCondition()) {
                     case NONE, ON_FAILURE -> true;
                     case ANY, CONDITION_UNSPECIFIED, UNRECOGNIZED -> false;
@@ -153,7 +153,7 @@ final class SlotLines {
     }
 
     /** True if the slot's latest up-to-date task has terminated and has no successor. */
-    private static boolean isOver(TaskView view) {
+    private static boolean isTerminated(TaskView view) {
         Task task = view.getTask();
         return view.getUpToDate() && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
                 && task.getStatus().getState().getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;

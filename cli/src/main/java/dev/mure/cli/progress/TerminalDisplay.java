@@ -8,8 +8,8 @@ import java.util.List;
 /** Displays progress on a terminal by redrawing the same lines in place. */
 public final class TerminalDisplay implements ProgressDisplay {
     private static final int STATE_WIDTH = 9;
-    private static final int LONGEST_BAR = 50;
-    private static final int SHORTEST_BAR = 10;
+    private static final int MAX_BAR_WIDTH = 50;
+    private static final int MIN_BAR_WIDTH = 10;
 
     private final RedrawnLines screen;
     private final int columns;
@@ -23,39 +23,39 @@ public final class TerminalDisplay implements ProgressDisplay {
     }
 
     @Override
-    public void show(ProgressSnapshot picture) {
-        screen.show(lines(picture));
+    public void show(ProgressSnapshot snapshot) {
+        screen.show(lines(snapshot));
     }
 
-    private List<String> lines(ProgressSnapshot picture) {
+    private List<String> lines(ProgressSnapshot snapshot) {
         List<String> lines = new ArrayList<>();
-        if (!picture.rollback().isEmpty()) {
-            lines.add("rollback: " + picture.rollback());
+        if (!snapshot.rollbackReason().isEmpty()) {
+            lines.add("rollback: " + snapshot.rollbackReason());
         }
-        lines.add(picture.overall());
+        lines.add(snapshot.overall());
         int idWidth = 0;
-        for (SlotLine slot : picture.slots()) {
+        for (SlotLine slot : snapshot.slots()) {
             idWidth = Math.max(idWidth, slot.id().length());
         }
-        for (SlotLine slot : picture.slots()) {
-            lines.add(slot.id() + ": " + words(slot, idWidth));
+        for (SlotLine slot : snapshot.slots()) {
+            lines.add(slot.id() + ": " + formatSlot(slot, idWidth));
         }
-        for (String reason : picture.waitingFor()) {
+        for (String reason : snapshot.waitingFor()) {
             lines.add("waiting: " + reason);
         }
-        picture.left().ifPresent(left -> lines.add("estimate: " + ProgressSnapshot.words(left)));
-        String verify = ProgressSnapshot.words(picture.verification());
+        snapshot.remaining().ifPresent(remaining -> lines.add("estimate: " + ProgressSnapshot.format(remaining)));
+        String verify = ProgressSnapshot.format(snapshot.verification());
         if (!verify.isEmpty()) {
             lines.add("verify: " + verify);
         }
-        String end = ProgressSnapshot.end(picture.verification());
-        if (!end.isEmpty()) {
-            lines.add(end);
+        String note = ProgressSnapshot.note(snapshot.verification());
+        if (!note.isEmpty()) {
+            lines.add(note);
         }
         return lines;
     }
 
-    private String words(SlotLine slot, int idWidth) {
+    private String formatSlot(SlotLine slot, int idWidth) {
         if (!slot.error().isEmpty()) {
             return slot.error();
         }
@@ -63,12 +63,12 @@ public final class TerminalDisplay implements ProgressDisplay {
             return "";
         }
         String state = slot.state() + " ".repeat(Math.max(0, STATE_WIDTH - slot.state().length()));
-        int room = columns - 1 - idWidth - ": ".length() - STATE_WIDTH - " [>]".length();
-        if (room < SHORTEST_BAR) {
+        int availableWidth = columns - 1 - idWidth - ": ".length() - STATE_WIDTH - " [>]".length();
+        if (availableWidth < MIN_BAR_WIDTH) {
             return state;
         }
-        int length = Math.min(LONGEST_BAR, room);
-        int done = length * slot.position() / SlotLine.END;
-        return state + " [" + "=".repeat(done) + ">" + " ".repeat(length - done) + "]";
+        int length = Math.min(MAX_BAR_WIDTH, availableWidth);
+        int filled = length * slot.position() / SlotLine.END;
+        return state + " [" + "=".repeat(filled) + ">" + " ".repeat(length - filled) + "]";
     }
 }

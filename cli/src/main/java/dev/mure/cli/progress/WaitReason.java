@@ -12,71 +12,71 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tokens the message, split at spaces
  */
-record WaitReason(List<String> words) {
+record WaitReason(List<String> tokens) {
     private static final String PUNCTUATION = ",.;:)";
 
     WaitReason {
-        words = List.copyOf(words);
+        tokens = List.copyOf(tokens);
     }
 
     static WaitReason of(String line) {
-        List<String> words = new ArrayList<>();
+        List<String> tokens = new ArrayList<>();
         int from = 0;
         String text = line.replace('\n', ' ');
-        for (int blank = text.indexOf(' '); blank >= 0; blank = text.indexOf(' ', from)) {
-            words.add(text.substring(from, blank));
-            from = blank + 1;
+        for (int space = text.indexOf(' '); space >= 0; space = text.indexOf(' ', from)) {
+            tokens.add(text.substring(from, space));
+            from = space + 1;
         }
-        words.add(text.substring(from));
-        return new WaitReason(words);
+        tokens.add(text.substring(from));
+        return new WaitReason(tokens);
     }
 
     /** Returns the message without its countdown, which identifies the reason while only time passes. */
-    String subject() {
-        return with(null);
+    String withoutCountdown() {
+        return format(null);
     }
 
     /** Returns the message with its countdown reduced by the elapsed time. */
     String after(Duration elapsed) {
-        return with(elapsed);
+        return format(elapsed);
     }
 
-    private String with(@Nullable Duration elapsed) {
+    private String format(@Nullable Duration elapsed) {
         StringBuilder text = new StringBuilder();
-        for (int i = 0; i < words.size(); i++) {
-            text.append(i == 0 ? "" : " ").append(countsDown(i) ? left(words.get(i), elapsed) : words.get(i));
+        for (int i = 0; i < tokens.size(); i++) {
+            text.append(i == 0 ? "" : " ").append(isCountdown(i) ? formatCountdown(tokens.get(i), elapsed) : tokens.get(i));
         }
         return text.toString();
     }
 
     /** True if the token is a duration that precedes {@code left} or follows {@code in}. */
-    private boolean countsDown(int position) {
-        boolean before = position + 1 < words.size() && bare(words.get(position + 1)).equals("left");
-        boolean after = position > 0 && words.get(position - 1).equals("in");
-        return (before || after) && isDuration(bare(words.get(position)));
+    private boolean isCountdown(int position) {
+        boolean precedesLeft = position + 1 < tokens.size() && stripPunctuation(tokens.get(position + 1)).equals("left");
+        boolean followsIn = position > 0 && tokens.get(position - 1).equals("in");
+        return (precedesLeft || followsIn) && isDuration(stripPunctuation(tokens.get(position)));
     }
 
-    private static String left(String word, @Nullable Duration elapsed) {
-        String time = bare(word);
-        String rest = word.substring(time.length());
+    private static String formatCountdown(String token, @Nullable Duration elapsed) {
+        String time = stripPunctuation(token);
+        String punctuation = token.substring(time.length());
         if (elapsed == null) {
-            return rest;
+            return punctuation;
         }
         long seconds = GoDuration.parse(time).minus(elapsed).plusMillis(999).toSeconds();
-        return GoDuration.print(Duration.ofSeconds(Math.max(1, seconds))) + rest;
+        return GoDuration.format(Duration.ofSeconds(Math.max(1, seconds))) + punctuation;
     }
 
-    private static String bare(String word) {
-        int end = word.length();
-        while (end > 0 && PUNCTUATION.indexOf(word.charAt(end - 1)) >= 0) {
+    private static String stripPunctuation(String token) {
+        int end = token.length();
+        while (end > 0 && PUNCTUATION.indexOf(token.charAt(end - 1)) >= 0) {
             end--;
         }
-        return word.substring(0, end);
+        return token.substring(0, end);
     }
 
-    private static boolean isDuration(String word) {
+    private static boolean isDuration(String token) {
         try {
-            return !GoDuration.parse(word).isNegative();
+            return !GoDuration.parse(token).isNegative();
         } catch (IllegalArgumentException e) {
             return false;
         }

@@ -62,7 +62,7 @@ class AnswerFuzzTest {
         List<byte[]> good = List.of(recorded(StubHttpManager.ok(services)), recorded(StubHttpManager.okInChunks(services)),
                 recorded(StubHttpManager.error(404, "not_found", "no")), recorded(StubHttpManager.quorumLost("lost")),
                 "SSH-2.0-OpenSSH_9.2\r\n".getBytes(StandardCharsets.US_ASCII));
-        Fuzz.refusing(CommandException.class).bytes(good, Fuzz.runs() / 10, bytes -> {
+        Fuzz.allowing(CommandException.class).fuzzBytes(good, Fuzz.runs() / 10, bytes -> {
             answer.set(bytes);
             client().call(ListServicesRequest.getDefaultInstance(), ListServicesResponse.getDefaultInstance());
         });
@@ -73,7 +73,7 @@ class AnswerFuzzTest {
         List<byte[]> good = List.of(
                 recorded(StubHttpManager.stream(List.of(ServiceProgress.newBuilder().setIndex(7).build()), "{}")),
                 recorded(StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"not_found\",\"message\":\"no\"}}")));
-        Fuzz.refusing(CommandException.class, IOException.class).bytes(good, Fuzz.runs() / 10, bytes -> {
+        Fuzz.allowing(CommandException.class, IOException.class).fuzzBytes(good, Fuzz.runs() / 10, bytes -> {
             answer.set(bytes);
             try (MessageStream<ServiceProgress> stream =
                     client().streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {

@@ -11,7 +11,7 @@ import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.RandomIds;
 import dev.mure.cli.process.Screen;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.testing.FakeTime;
 import java.io.IOException;
 import java.io.InputStream;
@@ -95,7 +95,7 @@ class EndpointsTest {
         assertThat(endpoints(List.of(), "a", host)).containsExactly("tcp://a:1");
         assertThat(endpoints(List.of(), "default", host)).containsExactly("unix:///x");
         assertThat(endpoints(List.of("unix:///y"), host)).containsExactly("unix:///y");
-        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> endpoints(List.of("unix:///y"), "a", host))
+        assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> endpoints(List.of("unix:///y"), "a", host))
                 .withMessage("--host and --context both say which managers: give one of them");
         assertThatExceptionOfType(CommandException.class).isThrownBy(() -> endpoints(List.of(), "c", host))
                 .withMessage("context \"c\" not found: see 'mure context ls'");
@@ -103,13 +103,13 @@ class EndpointsTest {
 
     @Test
     void saysWhatTlsNeeds() throws IOException {
-        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of()))
+        assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of()))
                 .withMessageStartingWith("tcp:// needs a client certificate: set MURE_CERT");
-        assertThatExceptionOfType(UsageErrors.class)
+        assertThatExceptionOfType(CliUsageException.class)
                 .isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of("MURE_CERT", "/no/such")))
                 .withMessage("can't read MURE_CERT /no/such: no such file");
         Path empty = Files.writeString(directory.resolve("empty"), "");
-        assertThatExceptionOfType(UsageErrors.class)
+        assertThatExceptionOfType(CliUsageException.class)
                 .isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of("MURE_CERT", empty.toString())))
                 .withMessage("MURE_CERT " + empty + " can't be used: there is no CA certificate in it");
         assertThatExceptionOfType(CommandException.class)
@@ -120,7 +120,7 @@ class EndpointsTest {
     @Test
     void speaksInClearToThisMachineOnly() {
         for (String elsewhere : List.of("http://a:1", "http://127.evil:1", "http://10.0.0.1:1")) {
-            assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> parse(elsewhere, "--host"))
+            assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(elsewhere, "--host"))
                     .withMessage("\"" + elsewhere + "\" in --host is clear HTTP, which is for this machine only: use"
                             + " tcp://HOST:PORT with a client certificate");
         }
@@ -155,7 +155,7 @@ class EndpointsTest {
         "http://host:0",
         "http://host:65536", "https://host:1", "http://a:b:1", "http://host:1/path"})
     void refusesWhatIsNoAddress(String text) {
-        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> parse(text, "MURE_HOST"))
+        assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(text, "MURE_HOST"))
                 .withMessage("invalid address \"" + text + "\" in MURE_HOST: expected unix://PATH or tcp://HOST:PORT");
     }
 

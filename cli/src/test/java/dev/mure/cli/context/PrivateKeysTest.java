@@ -40,7 +40,7 @@ class PrivateKeysTest {
     }
 
     private static BigInteger number(String pem) throws GeneralSecurityException {
-        byte[] only = PrivateKeys.in(pem).getFirst();
+        byte[] only = PrivateKeys.parse(pem).getFirst();
         return ((ECPrivateKey) KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(only))).getS();
     }
 
@@ -51,7 +51,7 @@ class PrivateKeysTest {
         "EC PRIVATE KEY | the private key is on another curve: it must be for ECDSA on P-256"})
     void saysWhatToDoWithAKeyThatCantBeUsed(String label, String line) {
         String pem = Pem.block(label, new byte[]{1, 2, 3});
-        assertThatThrownBy(() -> PrivateKeys.in(pem)).isInstanceOf(IllegalArgumentException.class)
+        assertThatThrownBy(() -> PrivateKeys.parse(pem)).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(line);
     }
 }

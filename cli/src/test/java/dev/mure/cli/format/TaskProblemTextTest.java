@@ -24,11 +24,11 @@ class TaskProblemTextTest {
 
     @Test
     void tellsWhenTheNextRestartIs() {
-        assertThat(TaskProblemText.words(waiting(4), SampleViews.NOW))
+        assertThat(TaskProblemText.describe(waiting(4), SampleViews.NOW))
                 .isEqualTo("crash loop: 4 restarts in a row, next in 35s");
-        assertThat(TaskProblemText.words(waiting(4), SampleViews.NOW.plusSeconds(34).plusMillis(1)))
+        assertThat(TaskProblemText.describe(waiting(4), SampleViews.NOW.plusSeconds(34).plusMillis(1)))
                 .isEqualTo("crash loop: 4 restarts in a row, next in 1s");
-        assertThat(TaskProblemText.words(waiting(4), SampleViews.NOW.plusSeconds(35)))
+        assertThat(TaskProblemText.describe(waiting(4), SampleViews.NOW.plusSeconds(35)))
                 .isEqualTo("crash loop: 4 restarts in a row, next is due");
     }
 
@@ -37,23 +37,23 @@ class TaskProblemTextTest {
         TaskView.Builder task = waiting(2).toBuilder();
         task.getTaskBuilder().getStatusBuilder().clearClockMillis();
 
-        assertThat(TaskProblemText.words(task.build(), SampleViews.NOW)).isEqualTo("crash loop: 2 restarts in a row");
-        assertThat(TaskProblemText.words(task.build())).isEqualTo("crash loop: 2 restarts in a row");
+        assertThat(TaskProblemText.describe(task.build(), SampleViews.NOW)).isEqualTo("crash loop: 2 restarts in a row");
+        assertThat(TaskProblemText.describe(task.build())).isEqualTo("crash loop: 2 restarts in a row");
     }
 
     @Test
     void saysNothingOfASingleRestartOrARunningTask() {
-        assertThat(TaskProblemText.words(waiting(1), SampleViews.NOW)).isEmpty();
+        assertThat(TaskProblemText.describe(waiting(1), SampleViews.NOW)).isEmpty();
         TaskView.Builder running = waiting(4).toBuilder();
         running.getTaskBuilder().getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
-        assertThat(TaskProblemText.words(running.build(), SampleViews.NOW)).isEmpty();
+        assertThat(TaskProblemText.describe(running.build(), SampleViews.NOW)).isEmpty();
     }
 
     @Test
     void beginsWithTheReason() {
-        assertThat(TaskProblemText.words(waiting(1).toBuilder().setTrouble("no such image: web:9").build()))
+        assertThat(TaskProblemText.describe(waiting(1).toBuilder().setTrouble("no such image: web:9").build()))
                 .isEqualTo("no such image: web:9");
-        assertThat(TaskProblemText.words(waiting(4).toBuilder().setTrouble("no such image: web:9").build(), SampleViews.NOW))
+        assertThat(TaskProblemText.describe(waiting(4).toBuilder().setTrouble("no such image: web:9").build(), SampleViews.NOW))
                 .isEqualTo("no such image: web:9; crash loop: 4 restarts in a row, next in 35s");
     }
 
@@ -61,6 +61,6 @@ class TaskProblemTextTest {
     void tellsTheTasksOwnError() {
         TaskView.Builder waiting = waiting(4).toBuilder();
         waiting.getTaskBuilder().getStatusBuilder().setError("no suitable node");
-        assertThat(TaskProblemText.words(waiting.build(), SampleViews.NOW)).isEqualTo("no suitable node");
+        assertThat(TaskProblemText.describe(waiting.build(), SampleViews.NOW)).isEqualTo("no suitable node");
     }
 }

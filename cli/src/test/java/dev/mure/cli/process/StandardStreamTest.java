@@ -63,7 +63,7 @@ class StandardStreamTest extends TestWithManager {
             }
         };
         return new Mure(
-                new CliEnvironment(InputStream.nullInputStream(), StandardStream.to(broken, descriptor, true, 8192),
+                new CliEnvironment(InputStream.nullInputStream(), StandardStream.wrap(broken, descriptor, true, 8192),
                         new PrintStream(errors, true, StandardCharsets.UTF_8), Map.of("MURE_HOST", manager.address()),
                         TimeSource.SYSTEM, () -> "request", Screen.NONE, InterruptHooks.NONE))
                 .run(arguments);

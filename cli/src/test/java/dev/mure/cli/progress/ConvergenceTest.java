@@ -36,13 +36,13 @@ class ConvergenceTest {
     private final Convergence convergence = new Convergence("redis", new ConvergenceGoal.Stable());
 
     private static ProgressSnapshot picture(Convergence convergence, long nanos) {
-        return requireNonNull(convergence.picture(nanos));
+        return requireNonNull(convergence.snapshot(nanos));
     }
 
     @Test
     void hasNothingToShowAtFirst() {
-        assertThat(convergence.picture(0)).isNull();
-        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.snapshot(0)).isNull();
+        assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
@@ -55,7 +55,7 @@ class ConvergenceTest {
         assertThat(picture(convergence, 0)).isEqualTo(new ProgressSnapshot("", "overall progress: 1 out of 3 tasks",
                 List.of(new SlotLine("1/3", "running", 9, ""), new SlotLine("2/3", "preparing", 6, ""),
                         new SlotLine("3/3", "", 0, "")),
-                List.of(), Optional.empty(), new ProgressSnapshot.NotYet()));
+                List.of(), Optional.empty(), new ProgressSnapshot.NotStarted()));
     }
 
     @Test
@@ -65,8 +65,8 @@ class ConvergenceTest {
 
         assertThat(picture(convergence, 7 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
         assertThat(picture(convergence, 9 * SECOND + 1).verification()).isEqualTo(new ProgressSnapshot.Waiting(3));
-        assertThat(convergence.verdict(12 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
-        assertThat(convergence.verdict(12 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(12 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(12 * SECOND)).isEqualTo(new ConvergenceResult.Done());
         assertThat(picture(convergence, 12 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
@@ -75,11 +75,11 @@ class ConvergenceTest {
         TaskView done = SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "");
         convergence.observe(jobOfTwo(done, SampleViews.running(2, 1)), 0);
         assertThat(picture(convergence, 0).overall()).isEqualTo("job progress: 1 out of 2 complete");
-        assertThat(convergence.verdict(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
         convergence.observe(jobOfTwo(done, SampleViews.task("b", 2, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "")),
                 0);
-        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Done());
     }
 
     private static ServiceProgress jobOfTwo(TaskView... tasks) {
@@ -109,12 +109,12 @@ class ConvergenceTest {
         assertThat(picture(convergence, SECOND).verification()).isEqualTo(new ProgressSnapshot.FailureDetected());
         assertThat(picture(convergence, SECOND).slots().getLast())
                 .isEqualTo(new SlotLine("3/3", "", 0, "task: non-zero exit (1)"));
-        assertThat(convergence.verdict(10 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(10 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
         convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 10 * SECOND);
         assertThat(picture(convergence, 10 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
-        assertThat(convergence.verdict(15 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(15 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
@@ -125,18 +125,18 @@ class ConvergenceTest {
         convergence.observe(equal.build(), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
-        assertThat(convergence.verdict(6 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(6 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
     void doesNotTakeACompletedRolloutForTheEndOfScaling() {
         Rollout completed = SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed");
         convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2)), 0);
-        assertThat(convergence.verdict(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
         convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)),
                 100 * SECOND);
-        assertThat(convergence.verdict(105 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(105 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
@@ -176,8 +176,8 @@ class ConvergenceTest {
         convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)), 500 * SECOND);
         convergence.observe(progress(1, SampleViews.running(1, 1)), 510 * SECOND);
 
-        assertThat(convergence.verdict(1100 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
-        assertThat(convergence.verdict(1101 * SECOND)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
+        assertThat(convergence.evaluate(1100 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(1101 * SECOND)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
                 "service not stable: 1 out of 3 tasks run, without progress for 10m0s",
                 List.of("see 'mure explain redis'")));
     }
@@ -202,7 +202,7 @@ class ConvergenceTest {
         convergence.observe(global.build(), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
@@ -212,7 +212,7 @@ class ConvergenceTest {
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 2 out of 3 tasks");
         assertThat(picture(convergence, 0).slots()).contains(new SlotLine("3/3", "", 0, "its node is down"));
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
@@ -248,7 +248,7 @@ class ConvergenceTest {
                                 .toBuilder().setToRevision(1).setFailure(RolloutFailure.getDefaultInstance()).build()),
                         0);
 
-        assertThat(convergence.verdict(0)).isEqualTo(
+        assertThat(convergence.evaluate(0)).isEqualTo(
                 new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of()));
     }
 
@@ -257,7 +257,7 @@ class ConvergenceTest {
         TaskView waiting = SampleViews.task("a", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, "no suitable node");
         convergence.observe(progress(1, SampleViews.running(1, 1), waiting), 0);
 
-        assertThat(convergence.verdict(601 * SECOND)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
+        assertThat(convergence.evaluate(601 * SECOND)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
                 stopped -> assertThat(stopped.details()).containsExactly("2/3: no suitable node",
                         "see 'mure explain redis'"));
     }
@@ -274,7 +274,7 @@ class ConvergenceTest {
     void aTaskThatDidWhatItIsThereForIsASuccessHoweverShortItRan() {
         convergence.observe(job(SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, "")), 0);
 
-        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Done());
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
         assertThat(picture(convergence, 0).slots()).containsExactly(new SlotLine("1/1", "complete", 9, ""));
         assertThat(picture(convergence, 0).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
@@ -286,8 +286,8 @@ class ConvergenceTest {
         convergence.observe(job(SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, ""),
                 SampleViews.running(2, 1)), 0);
 
-        assertThat(convergence.verdict(5 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(5 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
@@ -295,7 +295,7 @@ class ConvergenceTest {
         TaskView failed = SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
         convergence.observe(job(failed, SampleViews.running(2, 1)), 0);
 
-        assertThat(convergence.verdict(0)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
+        assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
                 "service not stable: 1 out of 2 tasks run, nothing starts the others again",
                 List.of("1/2: task: non-zero exit (1)", "see 'mure explain redis'")));
     }
@@ -306,7 +306,7 @@ class ConvergenceTest {
         convergence.observe(progress(2, ended, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
-        assertThat(convergence.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
         assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 }

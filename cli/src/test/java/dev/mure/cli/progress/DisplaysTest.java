@@ -37,11 +37,11 @@ class DisplaysTest {
         LineDisplay display = new LineDisplay(out);
         SlotLine failed = new SlotLine("2/2", "", 0, "task: non-zero exit (1)");
 
-        display.show(picture(0, new ProgressSnapshot.NotYet(), SlotLine.blank("1/2"), SlotLine.blank("2/2")));
+        display.show(picture(0, new ProgressSnapshot.NotStarted(), SlotLine.blank("1/2"), SlotLine.blank("2/2")));
         assertThat(shown()).isEqualTo("overall progress: 0 out of 2 tasks\n1/2:  \n2/2:  \n");
-        display.show(picture(0, new ProgressSnapshot.NotYet(), new SlotLine("1/2", "preparing", 6, ""), SlotLine.blank("2/2")));
+        display.show(picture(0, new ProgressSnapshot.NotStarted(), new SlotLine("1/2", "preparing", 6, ""), SlotLine.blank("2/2")));
         assertThat(shown()).isEmpty();
-        display.show(picture(1, new ProgressSnapshot.NotYet(), running("1/2"), failed));
+        display.show(picture(1, new ProgressSnapshot.NotStarted(), running("1/2"), failed));
         assertThat(shown()).isEqualTo("overall progress: 1 out of 2 tasks\n2/2: task: non-zero exit (1)\n");
         display.show(picture(2, new ProgressSnapshot.Waiting(5), running("1/2"), running("2/2")));
         assertThat(shown()).isEqualTo(
@@ -59,13 +59,13 @@ class DisplaysTest {
     void redrawsOnATerminal() {
         TerminalDisplay display = new TerminalDisplay(out, 120);
 
-        display.show(picture(1, new ProgressSnapshot.NotYet(), running("1/2"), new SlotLine("2/2", "new", 1, "")));
+        display.show(picture(1, new ProgressSnapshot.NotStarted(), running("1/2"), new SlotLine("2/2", "new", 1, "")));
         assertThat(shown()).isEqualTo("""
                 \r\033[2Koverall progress: 1 out of 2 tasks
                 \r\033[2K1/2: running   [==================================================>]
                 \r\033[2K2/2: new       [=====>                                             ]
                 """);
-        display.show(picture(1, new ProgressSnapshot.NotYet(), running("1/2"), new SlotLine("2/2", "new", 1, "")));
+        display.show(picture(1, new ProgressSnapshot.NotStarted(), running("1/2"), new SlotLine("2/2", "new", 1, "")));
         assertThat(shown()).isEmpty();
         display.show(picture(2, new ProgressSnapshot.Waiting(5), running("1/2"), running("2/2")));
         assertThat(shown()).isEqualTo("""
@@ -74,7 +74,7 @@ class DisplaysTest {
                 \r\033[2K2/2: running   [==================================================>]
                 \r\033[2Kverify: Waiting 5 seconds to verify that tasks are stable...
                 """);
-        display.show(picture(2, new ProgressSnapshot.NotYet()));
+        display.show(picture(2, new ProgressSnapshot.NotStarted()));
         assertThat(shown()).isEqualTo(
                 "\033[4A\r\033[2Koverall progress: 2 out of 2 tasks\n\r\033[2K\n\r\033[2K\n\r\033[2K\n\033[3A");
     }
@@ -87,13 +87,13 @@ class DisplaysTest {
                 .anyMatch(line -> line.endsWith("1/2: running   [=====================>]"));
 
         TerminalDisplay tiny = new TerminalDisplay(out, 20);
-        tiny.show(picture(1, new ProgressSnapshot.NotYet(), running("1/2")));
+        tiny.show(picture(1, new ProgressSnapshot.NotStarted(), running("1/2")));
         assertThat(shown()).isEqualTo("\r\033[2Koverall progress: …\n\r\033[2K1/2: running  \n");
     }
 
     private static ProgressSnapshot waiting(int secondsLeft, String... reasons) {
         return new ProgressSnapshot("", "overall progress: 1 out of 2 tasks", List.of(), List.of(reasons),
-                Optional.of(Duration.ofSeconds(secondsLeft)), new ProgressSnapshot.NotYet());
+                Optional.of(Duration.ofSeconds(secondsLeft)), new ProgressSnapshot.NotStarted());
     }
 
     @Test
@@ -119,9 +119,9 @@ class DisplaysTest {
         LineDisplay display = new LineDisplay(out);
         SlotLine failed = new SlotLine("1/2", "", 0, "task: non-zero exit (1)");
 
-        display.show(picture(0, new ProgressSnapshot.NotYet(), failed));
-        display.show(picture(0, new ProgressSnapshot.NotYet(), SlotLine.blank("1/2")));
-        display.show(picture(0, new ProgressSnapshot.NotYet(), failed));
+        display.show(picture(0, new ProgressSnapshot.NotStarted(), failed));
+        display.show(picture(0, new ProgressSnapshot.NotStarted(), SlotLine.blank("1/2")));
+        display.show(picture(0, new ProgressSnapshot.NotStarted(), failed));
         assertThat(shown()).isEqualTo("overall progress: 0 out of 2 tasks\n1/2: task: non-zero exit (1)\n");
     }
 
@@ -129,7 +129,7 @@ class DisplaysTest {
     void tellsARollbackFromItsBeginningToItsEnd() {
         ProgressSnapshot begun =
                 new ProgressSnapshot("manually requested rollback", "overall progress: rolling back update: 1 out of 2 tasks",
-                        List.of(), List.of(), Optional.empty(), new ProgressSnapshot.NotYet());
+                        List.of(), List.of(), Optional.empty(), new ProgressSnapshot.NotStarted());
         ProgressSnapshot done =
                 new ProgressSnapshot("manually requested rollback", "overall progress: rolling back update: 2 out of 2 tasks",
                         List.of(), List.of(), Optional.empty(),

@@ -31,7 +31,7 @@ class RolloutConvergenceTest {
     private final Convergence update = new Convergence("redis", new ConvergenceGoal.Updated(0));
 
     private static ProgressSnapshot picture(Convergence convergence, long nanos) {
-        return requireNonNull(convergence.picture(nanos));
+        return requireNonNull(convergence.snapshot(nanos));
     }
 
     @Test
@@ -56,11 +56,11 @@ class RolloutConvergenceTest {
         assertThat(picture(update, 0).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
         assertThat(picture(update, SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(4));
         assertThat(picture(update, 60 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(1));
-        assertThat(update.verdict(60 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(update.evaluate(60 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
         update.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
                 61 * SECOND);
-        assertThat(update.verdict(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(update.evaluate(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
         assertThat(picture(update, 61 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
@@ -69,7 +69,7 @@ class RolloutConvergenceTest {
         Rollout old = SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "an older one");
         update.observe(progress(3, old, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
-        assertThat(update.verdict(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(update.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
@@ -80,7 +80,7 @@ class RolloutConvergenceTest {
         update.observe(nothing.toBuilder().setService(service).build(), 0);
 
         assertThat(picture(update, 0).overall()).isEqualTo("overall progress: 0 out of 0 tasks");
-        assertThat(update.verdict(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(update.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
@@ -88,7 +88,7 @@ class RolloutConvergenceTest {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         update.observe(progress(2, updating, SampleViews.running(1, 1)), 0);
 
-        assertThat(update.verdict(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(update.evaluate(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
@@ -101,13 +101,13 @@ class RolloutConvergenceTest {
 
         assertThat(picture(update, 2 * SECOND - 1).waitingFor()).isEmpty();
         assertThat(picture(update, 2 * SECOND).waitingFor()).containsExactly("a b", "c", "d", "e", "f", "and 2 more");
-        assertThat(picture(update, 10 * SECOND).left()).contains(Duration.ofSeconds(20));
-        assertThat(picture(update, 40 * SECOND).left()).contains(Duration.ofSeconds(1));
+        assertThat(picture(update, 10 * SECOND).remaining()).contains(Duration.ofSeconds(20));
+        assertThat(picture(update, 40 * SECOND).remaining()).contains(Duration.ofSeconds(1));
 
         blocked.getServiceBuilder().getRolloutBuilder().setState(RolloutState.ROLLOUT_STATE_PAUSED);
         update.observe(blocked.build(), 0);
         assertThat(picture(update, 0).waitingFor()).isEmpty();
-        assertThat(picture(update, 0).left()).isEmpty();
+        assertThat(picture(update, 0).remaining()).isEmpty();
     }
 
     @Test
@@ -148,7 +148,7 @@ class RolloutConvergenceTest {
         progress.getRolloutBuilder().addWaitingFor("redis.3 runs on h1, min-healthy: 30s left");
         update.observe(progress.build(), 0);
 
-        assertThat(picture(update, 3 * SECOND).verification()).isEqualTo(new ProgressSnapshot.NotYet());
+        assertThat(picture(update, 3 * SECOND).verification()).isEqualTo(new ProgressSnapshot.NotStarted());
         assertThat(picture(update, 3 * SECOND).waitingFor())
                 .containsExactly("redis.3 runs on h1, min-healthy: 27s left");
     }
@@ -158,14 +158,14 @@ class RolloutConvergenceTest {
         update.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
                 SampleViews.running(1, 1)), 0);
 
-        assertThat(update.verdict(0)).isEqualTo(
+        assertThat(update.evaluate(0)).isEqualTo(
                 new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x", List.of()));
     }
 
     private static ConvergenceResult verdict(ConvergenceGoal goal, int currentRevision, Rollout.Builder rollout) {
         Convergence convergence = new Convergence("web", goal);
         convergence.observe(progress(currentRevision, rollout.setToRevision(currentRevision).build()), 0);
-        return convergence.verdict(0);
+        return convergence.evaluate(0);
     }
 
     private static Rollout.Builder paused(RolloutState state, PauseCause cause) {
@@ -209,10 +209,10 @@ class RolloutConvergenceTest {
         ConvergenceResult rolledBack =
                 new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of());
 
-        assertThat(verdict(new ConvergenceGoal.TakenBack(1), 1, back)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(verdict(new ConvergenceGoal.RolledBack(1), 1, back)).isEqualTo(new ConvergenceResult.Done());
         assertThat(verdict(new ConvergenceGoal.Updated(2), 1, back)).isEqualTo(rolledBack);
-        assertThat(verdict(new ConvergenceGoal.RolloutOver(), 1, back)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(verdict(new ConvergenceGoal.RolloutOver(), 1,
+        assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 1, back)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 1,
                 back.setFailure(RolloutFailure.newBuilder().setSlot(2).setError("task: non-zero exit (1)"))))
                 .isEqualTo(new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
                         List.of("redis.2: task: non-zero exit (1)")));
@@ -220,20 +220,20 @@ class RolloutConvergenceTest {
 
     @Test
     void seesThatAWatchedUpdateWasRolledBack() {
-        Convergence watch = new Convergence("redis", new ConvergenceGoal.RolloutOver());
+        Convergence watch = new Convergence("redis", new ConvergenceGoal.RolloutFinished());
         watch.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
         Rollout.Builder back =
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback")
                         .toBuilder().setFromRevision(2).setToRevision(1);
         watch.observe(progress(1, back.build()), 0);
 
-        assertThat(picture(watch, 0).rollback()).isEqualTo("manually requested rollback");
+        assertThat(picture(watch, 0).rollbackReason()).isEqualTo("manually requested rollback");
         assertThat(picture(watch, 0).overall()).isEqualTo("overall progress: rolling back update: 0 out of 3 tasks");
-        assertThat(watch.verdict(0)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(watch.evaluate(0)).isEqualTo(new ConvergenceResult.Pending());
 
         watch.observe(progress(1, back.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED)
                 .setMessage("rollback completed").build()), 0);
-        assertThat(watch.verdict(0)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
+        assertThat(watch.evaluate(0)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
                 stopped -> assertThat(stopped.exitCode()).isEqualTo(ExitCode.ROLLED_BACK));
         assertThat(picture(watch, 0).verification())
                 .isEqualTo(new ProgressSnapshot.Converged("redis", "rollback: rollback completed"));
@@ -245,7 +245,7 @@ class RolloutConvergenceTest {
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
                 .isEqualTo(new ConvergenceResult.Stopped(ExitCode.FAILURE,
                         "service update replaced: revision 3 was asked for in the meantime", List.of()));
-        assertThat(verdict(new ConvergenceGoal.RolloutOver(), 3,
+        assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 3,
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
                 .isEqualTo(new ConvergenceResult.Pending());
     }

@@ -33,8 +33,8 @@ class ServiceFollowerTest {
         public Event next(Duration timeout) {
             Event event = events.poll();
             if (event == null) {
-                time.pause(timeout);
-                return new Nothing();
+                time.sleep(timeout);
+                return new TimedOut();
             }
             return event;
         }
@@ -54,7 +54,7 @@ class ServiceFollowerTest {
                         progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1))));
 
         assertThat(time.elapsed()).isEqualTo(Duration.ofSeconds(5));
-        assertThat(shown).extracting(ProgressSnapshot::verification).containsSubsequence(new ProgressSnapshot.NotYet(),
+        assertThat(shown).extracting(ProgressSnapshot::verification).containsSubsequence(new ProgressSnapshot.NotStarted(),
                 new ProgressSnapshot.Waiting(5),
                 new ProgressSnapshot.Waiting(4), new ProgressSnapshot.Waiting(3), new ProgressSnapshot.Waiting(2), new ProgressSnapshot.Waiting(1),
                 new ProgressSnapshot.Converged("redis", ""));
@@ -72,7 +72,7 @@ class ServiceFollowerTest {
 
     @Test
     void failsWhenTheUpdateIsPaused() {
-        assertThatExceptionOfType(RolloutStoppedErrors.class)
+        assertThatExceptionOfType(RolloutStoppedException.class)
                 .isThrownBy(() -> follow(new ConvergenceGoal.Updated(0),
                         new ProgressSource.Changed(
                                 progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "why")))))

@@ -115,7 +115,7 @@ class ServiceWatchSourceTest {
             manager.answer("WatchService", StubHttpManager.openStream(List.of()));
 
             try (ServiceWatchSource watched = watch(manager)) {
-                assertThat(watched.next(Duration.ofMillis(1))).isEqualTo(new ProgressSource.Nothing());
+                assertThat(watched.next(Duration.ofMillis(1))).isEqualTo(new ProgressSource.TimedOut());
             }
         }
     }

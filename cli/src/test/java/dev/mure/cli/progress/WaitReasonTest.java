@@ -19,7 +19,7 @@ class WaitReasonTest {
         "nobody is left in 5 rooms|nobody is left in 5 rooms|nobody is left in 5 rooms"
     }, ignoreLeadingAndTrailingWhitespace = false)
     void countsDown(String line, String subject, String threeSecondsLater) {
-        assertThat(WaitReason.of(line).subject()).isEqualTo(subject);
+        assertThat(WaitReason.of(line).withoutCountdown()).isEqualTo(subject);
         assertThat(WaitReason.of(line).after(Duration.ofSeconds(3))).isEqualTo(threeSecondsLater);
     }
 }

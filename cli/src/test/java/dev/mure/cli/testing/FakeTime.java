@@ -19,7 +19,7 @@ public final class FakeTime implements TimeSource {
     }
 
     @Override
-    public synchronized void pause(Duration duration) {
+    public synchronized void sleep(Duration duration) {
         nanos += duration.toNanos();
     }
 

@@ -27,7 +27,7 @@ final class BackupFormat {
     static final int VERSION = 1;
     /** Maximum content size of a chunk. */
     static final int CHUNK_BYTES = 1 << 16;
-    static final int LAST = 1 << 31;
+    static final int LAST_CHUNK_FLAG = 1 << 31;
     static final int CHECKSUM_BYTES = 32;
 
     private static final byte[] MAGIC = {(byte) 0x89, 'M', 'U', 'R', 'E', 'B', 'K', '\n'};
@@ -43,7 +43,7 @@ final class BackupFormat {
     record Preamble(BackupHeader header, ByteString bytes) {}
 
     static Preamble preamble(BackupHeader header) {
-        return new Preamble(header, framed(header.toByteArray()));
+        return new Preamble(header, frame(header.toByteArray()));
     }
 
     /**
@@ -79,13 +79,13 @@ final class BackupFormat {
      */
     private static Preamble parse(byte[] encoded) throws UnreadableBackupException {
         try {
-            return new Preamble(BackupHeader.parseFrom(encoded), framed(encoded));
+            return new Preamble(BackupHeader.parseFrom(encoded), frame(encoded));
         } catch (InvalidProtocolBufferException e) {
             throw new UnreadableBackupException("is damaged: its header can't be read");
         }
     }
 
-    private static ByteString framed(byte[] encoded) {
+    private static ByteString frame(byte[] encoded) {
         return ByteString.copyFrom(ByteBuffer.allocate(MAGIC.length + 2 * Integer.BYTES + encoded.length)
                 .put(MAGIC)
                 .putInt(VERSION)

@@ -36,19 +36,19 @@ public final class BackupReader {
         try (InputStream raw = new BufferedInputStream(Files.newInputStream(file), BackupFormat.CHUNK_BYTES)) {
             DigestInputStream digested = new DigestInputStream(raw, sha256);
             BackupFormat.Preamble preamble = BackupFormat.readPreamble(new DataInputStream(digested));
-            long left = size - preamble.bytes().size() - BackupFormat.CHECKSUM_BYTES;
+            long remaining = size - preamble.bytes().size() - BackupFormat.CHECKSUM_BYTES;
             byte[] buffer = new byte[BackupFormat.CHUNK_BYTES];
-            while (left > 0) {
-                int count = digested.read(buffer, 0, (int) Math.min(left, buffer.length));
+            while (remaining > 0) {
+                int count = digested.read(buffer, 0, (int) Math.min(remaining, buffer.length));
                 if (count < 0) {
                     break;
                 }
-                left -= count;
+                remaining -= count;
             }
-            if (left != 0 || !MessageDigest.isEqual(raw.readNBytes(BackupFormat.CHECKSUM_BYTES), sha256.digest())) {
+            if (remaining != 0 || !MessageDigest.isEqual(raw.readNBytes(BackupFormat.CHECKSUM_BYTES), sha256.digest())) {
                 throw new UnreadableBackupException("is damaged or cut off: its checksum is wrong");
             }
-            if (preamble.header().hasSeal() && !ChunkCodec.Sealed.acceptable(preamble.header().getSeal())) {
+            if (preamble.header().hasSeal() && !ChunkCodec.Encrypted.isSupported(preamble.header().getSeal())) {
                 throw new UnreadableBackupException("is sealed in a way that this build does not know");
             }
             return new BackupReader(file, preamble);
@@ -61,7 +61,7 @@ public final class BackupReader {
     }
 
     /** True if reading the content requires a passphrase. */
-    public boolean sealed() {
+    public boolean isEncrypted() {
         return header().hasSeal();
     }
 
@@ -71,23 +71,23 @@ public final class BackupReader {
      * @param passphrase ignored if the backup is not encrypted
      * @throws UnreadableBackupException if the passphrase is missing or wrong
      */
-    public InputStream content(Optional<Passphrase> passphrase) throws IOException {
-        if (!sealed()) {
-            return content(new ChunkCodec.Clear());
+    public InputStream openContent(Optional<Passphrase> passphrase) throws IOException {
+        if (!isEncrypted()) {
+            return openContent(new ChunkCodec.Plaintext());
         }
-        Passphrase given = passphrase.orElseThrow(() -> new UnreadableBackupException(
+        Passphrase provided = passphrase.orElseThrow(() -> new UnreadableBackupException(
                 "is sealed with a passphrase: name its file with --passphrase-file, or use --passphrase"));
         try {
-            return unsealed(given);
+            return decrypt(provided);
         } catch (UnreadableBackupException e) {
-            return unsealed(given.withMark());
+            return decrypt(provided.withByteOrderMark());
         }
     }
 
     /** Opens the decrypted content and reads its first chunk to verify the passphrase. */
-    private InputStream unsealed(Passphrase passphrase) throws IOException {
+    private InputStream decrypt(Passphrase passphrase) throws IOException {
         PushbackInputStream in = new PushbackInputStream(
-                content(new ChunkCodec.Sealed(passphrase.key(header().getSeal()), preamble)));
+                openContent(new ChunkCodec.Encrypted(passphrase.deriveKey(header().getSeal()), preamble)));
         try {
             int first = in.read();
             if (first >= 0) {
@@ -100,7 +100,7 @@ public final class BackupReader {
         }
     }
 
-    private InputStream content(ChunkCodec codec) throws IOException {
+    private InputStream openContent(ChunkCodec codec) throws IOException {
         DataInputStream in =
                 new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BackupFormat.CHUNK_BYTES));
         try {

@@ -36,8 +36,8 @@ public final class BackupWriter implements Closeable {
     private final DataOutputStream out;
     private final ChunkCodec codec;
     private final byte[] chunk = new byte[BackupFormat.CHUNK_BYTES];
-    private int filled;
-    private volatile boolean published;
+    private int buffered;
+    private volatile boolean committed;
 
     private BackupWriter(Path file, Path temporary, BackupFormat.Preamble preamble, ChunkCodec codec) throws IOException {
         this.file = file;
@@ -57,22 +57,22 @@ public final class BackupWriter implements Closeable {
      * @param passphrase encrypts the content; if empty, the content is written as plaintext
      * @throws IOException if no file can be created in the destination's directory
      */
-    public static BackupWriter begin(Path file, BackupHeader header, Optional<Passphrase> passphrase,
+    public static BackupWriter create(Path file, BackupHeader header, Optional<Passphrase> passphrase,
             SecureRandom random) throws IOException {
-        return begin(file, header, passphrase, ChunkCodec.Sealed.freshSeal(random));
+        return create(file, header, passphrase, ChunkCodec.Encrypted.newSeal(random));
     }
 
     /** Starts writing a backup with explicit key derivation parameters. */
-    static BackupWriter begin(Path file, BackupHeader header, Optional<Passphrase> passphrase, BackupSeal seal)
+    static BackupWriter create(Path file, BackupHeader header, Optional<Passphrase> passphrase, BackupSeal seal)
             throws IOException {
         Path absolute = file.toAbsolutePath();
         Path directory = Objects.requireNonNull(absolute.getParent(), "a file has a directory");
-        BackupHeader.Builder full = header.toBuilder().clearSeal();
-        passphrase.ifPresent(_ -> full.setSeal(seal));
-        BackupFormat.Preamble preamble = BackupFormat.preamble(full.build());
+        BackupHeader.Builder headerBuilder = header.toBuilder().clearSeal();
+        passphrase.ifPresent(_ -> headerBuilder.setSeal(seal));
+        BackupFormat.Preamble preamble = BackupFormat.preamble(headerBuilder.build());
         ChunkCodec codec = passphrase.<ChunkCodec>map(
-                given -> new ChunkCodec.Sealed(given.key(preamble.header().getSeal()), preamble))
-                .orElseGet(ChunkCodec.Clear::new);
+                provided -> new ChunkCodec.Encrypted(provided.deriveKey(preamble.header().getSeal()), preamble))
+                .orElseGet(ChunkCodec.Plaintext::new);
         Path temporary = Files.createTempFile(directory, "." + absolute.getFileName() + ".", ".tmp",
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
@@ -85,20 +85,20 @@ public final class BackupWriter implements Closeable {
 
     /** Appends content. */
     public void write(ByteString content) throws IOException {
-        int from = 0;
-        while (from < content.size()) {
-            if (filled == chunk.length) {
+        int offset = 0;
+        while (offset < content.size()) {
+            if (buffered == chunk.length) {
                 flushChunk(false);
             }
-            int count = Math.min(content.size() - from, chunk.length - filled);
-            content.substring(from, from + count).copyTo(chunk, filled);
-            filled += count;
-            from += count;
+            int count = Math.min(content.size() - offset, chunk.length - buffered);
+            content.substring(offset, offset + count).copyTo(chunk, buffered);
+            buffered += count;
+            offset += count;
         }
     }
 
     /** Finishes the backup. When this method returns, the file is durably stored at its destination. */
-    public void publish() throws IOException {
+    public void commit() throws IOException {
         flushChunk(true);
         out.flush();
         raw.write(sha256.digest());
@@ -106,7 +106,7 @@ public final class BackupWriter implements Closeable {
         channel.force(true);
         channel.close();
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        published = true;
+        committed = true;
         try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a directory"),
                 StandardOpenOption.READ)) {
             directory.force(true);
@@ -114,16 +114,16 @@ public final class BackupWriter implements Closeable {
     }
 
     private void flushChunk(boolean last) throws IOException {
-        byte[] sealed = codec.seal(chunk, filled, last);
-        out.writeInt(last ? sealed.length | BackupFormat.LAST : sealed.length);
-        out.write(sealed);
-        filled = 0;
+        byte[] encoded = codec.encode(chunk, buffered, last);
+        out.writeInt(last ? encoded.length | BackupFormat.LAST_CHUNK_FLAG : encoded.length);
+        out.write(encoded);
+        buffered = 0;
     }
 
     @Override
     public void close() throws IOException {
         channel.close();
-        if (!published) {
+        if (!committed) {
             Files.deleteIfExists(temporary);
         }
     }

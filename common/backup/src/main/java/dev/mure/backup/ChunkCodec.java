@@ -19,13 +19,13 @@ sealed interface ChunkCodec {
     int overhead();
 
     /** Encodes the next chunk. */
-    byte[] seal(byte[] content, int length, boolean last);
+    byte[] encode(byte[] content, int length, boolean last);
 
     /** Decodes the next chunk; returns empty if it fails authentication for this position in this file. */
-    Optional<byte[]> open(byte[] chunk, boolean last);
+    Optional<byte[]> decode(byte[] chunk, boolean last);
 
     /** Stores chunks unencrypted. */
-    record Clear() implements ChunkCodec {
+    record Plaintext() implements ChunkCodec {
 
         @Override
         public int overhead() {
@@ -33,12 +33,12 @@ sealed interface ChunkCodec {
         }
 
         @Override
-        public byte[] seal(byte[] content, int length, boolean last) {
+        public byte[] encode(byte[] content, int length, boolean last) {
             return Arrays.copyOf(content, length);
         }
 
         @Override
-        public Optional<byte[]> open(byte[] chunk, boolean last) {
+        public Optional<byte[]> decode(byte[] chunk, boolean last) {
             return Optional.of(chunk);
         }
     }
@@ -49,7 +49,7 @@ sealed interface ChunkCodec {
      * counter can start at 0 because every file has its own key. The preamble is authenticated as associated data of
      * every chunk.
      */
-    final class Sealed implements ChunkCodec {
+    final class Encrypted implements ChunkCodec {
 
         /** Argon2id parameters from RFC 9106 §4, second recommended option. */
         private static final int MEMORY_KIB = 64 * 1024;
@@ -57,24 +57,24 @@ sealed interface ChunkCodec {
         private static final int LANES = 4;
         private static final int SALT_BYTES = 16;
         /** Upper bounds on the key derivation cost that a file may specify. */
-        private static final int MOST_MEMORY_KIB = 256 * 1024;
-        private static final int MOST_PASSES = 16;
-        private static final int MOST_LANES = 16;
+        private static final int MAX_MEMORY_KIB = 256 * 1024;
+        private static final int MAX_PASSES = 16;
+        private static final int MAX_LANES = 16;
 
         private static final int TAG_BYTES = 16;
         private static final int NONCE_BYTES = 12;
 
         private final SecretKeySpec key;
         private final byte[] preamble;
-        private long next;
+        private long nextChunkNumber;
 
-        Sealed(byte[] key, BackupFormat.Preamble preamble) {
+        Encrypted(byte[] key, BackupFormat.Preamble preamble) {
             this.key = new SecretKeySpec(key, "AES");
             this.preamble = BackupFormat.sha256().digest(preamble.bytes().toByteArray());
         }
 
         /** Returns key derivation parameters with a random salt, for a new file. */
-        static BackupSeal freshSeal(SecureRandom random) {
+        static BackupSeal newSeal(SecureRandom random) {
             byte[] salt = new byte[SALT_BYTES];
             random.nextBytes(salt);
             return BackupSeal.newBuilder()
@@ -86,15 +86,15 @@ sealed interface ChunkCodec {
         }
 
         /** True if a file's key derivation parameters are within the supported bounds. */
-        static boolean acceptable(BackupSeal seal) {
+        static boolean isSupported(BackupSeal seal) {
             return seal.getSalt().size() >= SALT_BYTES
-                    && between(1, seal.getLanes(), MOST_LANES)
-                    && between(8 * seal.getLanes(), seal.getMemoryKib(), MOST_MEMORY_KIB)
-                    && between(1, seal.getPasses(), MOST_PASSES);
+                    && isBetween(1, seal.getLanes(), MAX_LANES)
+                    && isBetween(8 * seal.getLanes(), seal.getMemoryKib(), MAX_MEMORY_KIB)
+                    && isBetween(1, seal.getPasses(), MAX_PASSES);
         }
 
-        private static boolean between(int least, int value, int most) {
-            return value >= least && value <= most;
+        private static boolean isBetween(int min, int value, int max) {
+            return value >= min && value <= max;
         }
 
         @Override
@@ -103,7 +103,7 @@ sealed interface ChunkCodec {
         }
 
         @Override
-        public byte[] seal(byte[] content, int length, boolean last) {
+        public byte[] encode(byte[] content, int length, boolean last) {
             try {
                 return cipher(Cipher.ENCRYPT_MODE, last).doFinal(content, 0, length);
             } catch (GeneralSecurityException e) {
@@ -112,7 +112,7 @@ sealed interface ChunkCodec {
         }
 
         @Override
-        public Optional<byte[]> open(byte[] chunk, boolean last) {
+        public Optional<byte[]> decode(byte[] chunk, boolean last) {
             if (chunk.length < TAG_BYTES) {
                 return Optional.empty();
             }
@@ -127,7 +127,7 @@ sealed interface ChunkCodec {
 
         private Cipher cipher(int mode, boolean last) throws GeneralSecurityException {
             byte[] nonce = ByteBuffer.allocate(NONCE_BYTES)
-                    .putLong(NONCE_BYTES - 1 - Long.BYTES, next++)
+                    .putLong(NONCE_BYTES - 1 - Long.BYTES, nextChunkNumber++)
                     .put(NONCE_BYTES - 1, (byte) (last ? 1 : 0))
                     .array();
             Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");

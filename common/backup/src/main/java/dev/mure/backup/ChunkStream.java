@@ -13,8 +13,8 @@ final class ChunkStream extends InputStream {
     private final DataInputStream in;
     private final ChunkCodec codec;
     private byte[] content = {};
-    private int at;
-    private boolean any;
+    private int position;
+    private boolean decodedAny;
     private boolean last;
 
     ChunkStream(DataInputStream in, ChunkCodec codec) {
@@ -24,7 +24,7 @@ final class ChunkStream extends InputStream {
 
     @Override
     public int read() throws IOException {
-        return filled() ? content[at++] & 0xff : -1;
+        return fill() ? content[position++] & 0xff : -1;
     }
 
     @Override
@@ -32,35 +32,35 @@ final class ChunkStream extends InputStream {
         if (length == 0) {
             return 0;
         }
-        if (!filled()) {
+        if (!fill()) {
             return -1;
         }
-        int count = Math.min(length, content.length - at);
-        System.arraycopy(content, at, target, offset, count);
-        at += count;
+        int count = Math.min(length, content.length - position);
+        System.arraycopy(content, position, target, offset, count);
+        position += count;
         return count;
     }
 
-    private boolean filled() throws IOException {
-        while (at == content.length && !last) {
-            next();
+    private boolean fill() throws IOException {
+        while (position == content.length && !last) {
+            readNextChunk();
         }
-        return at < content.length;
+        return position < content.length;
     }
 
-    private void next() throws IOException {
+    private void readNextChunk() throws IOException {
         try {
             int prefix = in.readInt();
-            int length = prefix & ~BackupFormat.LAST;
-            last = (prefix & BackupFormat.LAST) != 0;
+            int length = prefix & ~BackupFormat.LAST_CHUNK_FLAG;
+            last = (prefix & BackupFormat.LAST_CHUNK_FLAG) != 0;
             if (length > BackupFormat.CHUNK_BYTES + codec.overhead()) {
                 throw new UnreadableBackupException("is damaged: a chunk can't have " + length + " bytes");
             }
             byte[] chunk = new byte[length];
             in.readFully(chunk);
-            content = codec.open(chunk, last).orElseThrow(this::notOpened);
-            at = 0;
-            any = true;
+            content = codec.decode(chunk, last).orElseThrow(this::authenticationFailure);
+            position = 0;
+            decodedAny = true;
             if (last && in.readNBytes(BackupFormat.CHECKSUM_BYTES + 1).length != BackupFormat.CHECKSUM_BYTES) {
                 throw new UnreadableBackupException("is damaged: its last chunk is not at its end");
             }
@@ -73,8 +73,8 @@ final class ChunkStream extends InputStream {
      * Returns the error for a chunk that fails authentication. The checksum was valid, so accidental corruption is
      * ruled out.
      */
-    private UnreadableBackupException notOpened() {
-        return new UnreadableBackupException(any
+    private UnreadableBackupException authenticationFailure() {
+        return new UnreadableBackupException(decodedAny
                 ? "was changed by somebody: a chunk is not what was sealed"
                 : "can't be opened: the passphrase is wrong, or somebody changed it");
     }

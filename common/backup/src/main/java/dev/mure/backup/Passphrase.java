@@ -19,7 +19,7 @@ public final class Passphrase {
     private static final int MAX_FILE_BYTES = 4096;
     private static final int KEY_BYTES = 32;
 
-    private static final char MARK = '\uFEFF';
+    private static final char BYTE_ORDER_MARK = '\uFEFF';
 
     private final String text;
 
@@ -31,8 +31,8 @@ public final class Passphrase {
      * Returns this passphrase prefixed with a byte order mark. The first releases treated a file's byte order mark as
      * part of the passphrase.
      */
-    Passphrase withMark() {
-        return new Passphrase(MARK + text);
+    Passphrase withByteOrderMark() {
+        return new Passphrase(BYTE_ORDER_MARK + text);
     }
 
     /**
@@ -41,10 +41,10 @@ public final class Passphrase {
      * @param source the origin of the passphrase, for error messages
      * @throws IllegalArgumentException if the passphrase is too short; the one-line message does not contain it
      */
-    public static Passphrase of(String where, String text) {
+    public static Passphrase of(String source, String text) {
         if (text.codePointCount(0, text.length()) < MIN_CHARACTERS) {
             throw new IllegalArgumentException(
-                    where + ": a passphrase must have at least " + MIN_CHARACTERS + " characters");
+                    source + ": a passphrase must have at least " + MIN_CHARACTERS + " characters");
         }
         return new Passphrase(text);
     }
@@ -55,7 +55,7 @@ public final class Passphrase {
      * @throws IllegalArgumentException with a one-line message if the file is unreadable or invalid
      */
     public static Passphrase ofFile(Path file) {
-        String where = "--passphrase-file " + file;
+        String source = "--passphrase-file " + file;
         try {
             String text = TextFile.read(file, MAX_FILE_BYTES);
             int end = text.length();
@@ -64,15 +64,15 @@ public final class Passphrase {
             }
             String line = text.substring(0, end);
             if (line.indexOf('\n') >= 0) {
-                throw new IllegalArgumentException(where + " has more than one line");
+                throw new IllegalArgumentException(source + " has more than one line");
             }
-            return of(where, line);
+            return of(source, line);
         } catch (TextFile.NotTextException e) {
-            throw new IllegalArgumentException(where + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException(source + ": " + e.getMessage(), e);
         } catch (NoSuchFileException e) {
-            throw new IllegalArgumentException(where + " is not there", e);
+            throw new IllegalArgumentException(source + " is not there", e);
         } catch (IOException e) {
-            throw new IllegalArgumentException(where + " can't be read: " + e.getClass().getSimpleName(), e);
+            throw new IllegalArgumentException(source + " can't be read: " + e.getClass().getSimpleName(), e);
         }
     }
 
@@ -81,13 +81,13 @@ public final class Passphrase {
      *
      * @throws IllegalArgumentException if there is no terminal, the passphrase is too short, or the two entries differ
      */
-    public static Passphrase chosen(PassphrasePrompt prompt) {
-        String first = answered(prompt.ask("Passphrase: "));
-        Passphrase chosen = of("--passphrase", first);
-        if (!answered(prompt.ask("The same again: ")).equals(first)) {
+    public static Passphrase promptForNew(PassphrasePrompt prompt) {
+        String first = requireInput(prompt.read("Passphrase: "));
+        Passphrase passphrase = of("--passphrase", first);
+        if (!requireInput(prompt.read("The same again: ")).equals(first)) {
             throw new IllegalArgumentException("--passphrase: the two are not the same");
         }
-        return chosen;
+        return passphrase;
     }
 
     /**
@@ -95,12 +95,12 @@ public final class Passphrase {
      *
      * @throws IllegalArgumentException if there is no terminal, or the passphrase is too short
      */
-    public static Passphrase asked(PassphrasePrompt prompt) {
-        return of("--passphrase", answered(prompt.ask("Passphrase: ")));
+    public static Passphrase promptForExisting(PassphrasePrompt prompt) {
+        return of("--passphrase", requireInput(prompt.read("Passphrase: ")));
     }
 
-    private static String answered(Optional<String> answer) {
-        return answer.orElseThrow(() -> new IllegalArgumentException(
+    private static String requireInput(Optional<String> input) {
+        return input.orElseThrow(() -> new IllegalArgumentException(
                 "--passphrase asks on a terminal, and there is none: use --passphrase-file"));
     }
 
@@ -108,7 +108,7 @@ public final class Passphrase {
      * Derives the encryption key with the seal's Argon2id parameters. Takes about half a second, and as much memory as
      * the seal specifies.
      */
-    byte[] key(BackupSeal seal) {
+    byte[] deriveKey(BackupSeal seal) {
         Argon2BytesGenerator generator = new Argon2BytesGenerator();
         generator.init(new Argon2Parameters.Builder(Argon2Parameters.ARGON2_id)
                 .withVersion(Argon2Parameters.ARGON2_VERSION_13)

@@ -8,7 +8,7 @@ import java.util.Optional;
 public interface PassphrasePrompt {
 
     /** Returns the typed line; empty if there is no terminal or the input has ended. */
-    Optional<String> ask(String prompt);
+    Optional<String> read(String prompt);
 
     /** Prompts on the terminal that this process was started from. */
     @SuppressWarnings("SystemConsoleNull") // Since JDK 25, System.console() again returns null without a terminal.

@@ -45,7 +45,7 @@ class BackupFileTest {
         for (Optional<Passphrase> passphrase : List.of(Optional.<Passphrase>empty(), Optional.of(RIGHT))) {
             Path file = write("b" + passphrase.isPresent(), content, passphrase, lightSeal());
             BackupReader reader = BackupReader.open(file);
-            assertThat(reader.sealed()).isEqualTo(passphrase.isPresent());
+            assertThat(reader.isEncrypted()).isEqualTo(passphrase.isPresent());
             assertThat(reader.header().toBuilder().clearSeal().build()).isEqualTo(HEADER);
             assertThat(read(reader, passphrase)).isEqualTo(content);
         }
@@ -62,7 +62,7 @@ class BackupFileTest {
     void whatIsNotPublishedLeavesTheOldFileAlone() throws IOException {
         Path file = write("b", content(10), Optional.empty());
         byte[] before = Files.readAllBytes(file);
-        try (BackupWriter writer = BackupWriter.begin(file, HEADER, Optional.empty(), new SecureRandom())) {
+        try (BackupWriter writer = BackupWriter.create(file, HEADER, Optional.empty(), new SecureRandom())) {
             writer.write(ByteString.copyFrom(content(200_000)));
         }
         assertThat(Files.readAllBytes(file)).isEqualTo(before);
@@ -156,7 +156,7 @@ class BackupFileTest {
     @Test
     void aFileCantAskForAllMemory() throws IOException {
         BackupHeader greedy = HEADER.toBuilder()
-                .setSeal(ChunkCodec.Sealed.freshSeal(new SecureRandom()).toBuilder().setMemoryKib(1 << 24))
+                .setSeal(ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(1 << 24))
                 .build();
         byte[] head = BackupFormat.preamble(greedy).bytes().toByteArray();
         Path file = dir.resolve("greedy");
@@ -181,27 +181,27 @@ class BackupFileTest {
     }
 
     private static BackupSeal lightSeal() {
-        return ChunkCodec.Sealed.freshSeal(new SecureRandom()).toBuilder().setMemoryKib(LIGHT_KIB).setPasses(1).build();
+        return ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(LIGHT_KIB).setPasses(1).build();
     }
 
     private Path write(String name, byte[] content, Optional<Passphrase> passphrase) throws IOException {
-        return write(name, content, passphrase, ChunkCodec.Sealed.freshSeal(new SecureRandom()));
+        return write(name, content, passphrase, ChunkCodec.Encrypted.newSeal(new SecureRandom()));
     }
 
     private Path write(String name, byte[] content, Optional<Passphrase> passphrase, BackupSeal seal)
             throws IOException {
         Path file = dir.resolve(name);
-        try (BackupWriter writer = BackupWriter.begin(file, HEADER, passphrase, seal)) {
+        try (BackupWriter writer = BackupWriter.create(file, HEADER, passphrase, seal)) {
             for (int from = 0; from < content.length; from += 50_000) {
                 writer.write(ByteString.copyFrom(content, from, Math.min(50_000, content.length - from)));
             }
-            writer.publish();
+            writer.commit();
         }
         return file;
     }
 
     private static byte[] read(BackupReader reader, Optional<Passphrase> passphrase) throws IOException {
-        try (InputStream in = reader.content(passphrase)) {
+        try (InputStream in = reader.openContent(passphrase)) {
             return in.readAllBytes();
         }
     }

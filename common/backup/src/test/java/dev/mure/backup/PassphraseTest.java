@@ -31,7 +31,7 @@ class PassphraseTest {
             value = {"correct horse", "'correct horse\n'", "'correct horse\r\n'", "'\uFEFFcorrect horse\r\n\r\n'"})
     void theOnlyLineOfAFileIsIt(String text) throws IOException {
         Path file = Files.writeString(dir.resolve("p"), text);
-        assertThat(Passphrase.ofFile(file).key(SEAL)).isEqualTo(Passphrase.of("x", "correct horse").key(SEAL));
+        assertThat(Passphrase.ofFile(file).deriveKey(SEAL)).isEqualTo(Passphrase.of("x", "correct horse").deriveKey(SEAL));
     }
 
     @ParameterizedTest
@@ -50,12 +50,12 @@ class PassphraseTest {
 
     @Test
     void aNewOneIsAskedForTwice() {
-        assertThat(Passphrase.chosen(typing("correct horse", "correct horse")).key(SEAL))
-                .isEqualTo(Passphrase.asked(typing("correct horse")).key(SEAL));
-        assertThatThrownBy(() -> Passphrase.chosen(typing("correct horse", "correct house")))
+        assertThat(Passphrase.promptForNew(typing("correct horse", "correct horse")).deriveKey(SEAL))
+                .isEqualTo(Passphrase.promptForExisting(typing("correct horse")).deriveKey(SEAL));
+        assertThatThrownBy(() -> Passphrase.promptForNew(typing("correct horse", "correct house")))
                 .hasMessage("--passphrase: the two are not the same");
-        assertThatThrownBy(() -> Passphrase.chosen(typing("short", "short"))).hasMessageContaining("at least 8");
-        assertThatThrownBy(() -> Passphrase.chosen(typing()))
+        assertThatThrownBy(() -> Passphrase.promptForNew(typing("short", "short"))).hasMessageContaining("at least 8");
+        assertThatThrownBy(() -> Passphrase.promptForNew(typing()))
                 .hasMessage("--passphrase asks on a terminal, and there is none: use --passphrase-file");
     }
 
@@ -63,7 +63,7 @@ class PassphraseTest {
     @Test
     void theKeyIsArgon2ids() {
         BackupSeal seal = SEAL.toBuilder().setPasses(3).setLanes(4).build();
-        assertThat(HexFormat.of().formatHex(Passphrase.of("x", "correct horse").key(seal)))
+        assertThat(HexFormat.of().formatHex(Passphrase.of("x", "correct horse").deriveKey(seal)))
                 .isEqualTo("d0266a319d5004c687423de9f9af630e2c0d70ba0b1eee8de6383bdeae80fcce");
     }
 

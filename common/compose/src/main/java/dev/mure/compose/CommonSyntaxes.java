@@ -14,42 +14,42 @@ import java.util.stream.Stream;
 
 /** Value syntaxes that many compose keys share. */
 final class CommonSyntaxes {
-    static final ValueSyntax TEXT = (value, _) -> value.as(value.text());
-    static final ValueSyntax TRUTH = scalar(value -> value.asBare(Scalars.truth(value)));
-    static final ValueSyntax SIZE = scalar(value -> value.as(Scalars.size(Scalars.size(value))));
-    static final ValueSyntax TEXTS = list(TEXT);
+    static final ValueSyntax STRING = (value, _) -> value.withContent(value.text());
+    static final ValueSyntax BOOLEAN = scalar(value -> value.withUnquoted(Scalars.parseBoolean(value)));
+    static final ValueSyntax SIZE = scalar(value -> value.withContent(Scalars.size(Scalars.size(value))));
+    static final ValueSyntax STRING_LIST = list(STRING);
     /** A path, made absolute because a stack's files may be in different directories. */
     static final ValueSyntax PATH = (value,
-            source) -> value.as(source.isOpen(value) || value.text().isEmpty() || value.text().startsWith("/")
+            context) -> value.withContent(context.isUnresolved(value) || value.text().isEmpty() || value.text().startsWith("/")
                     ? value.text()
-                    : source.path(value).toString());
+                    : context.resolvePath(value).toString());
     /** Any value; not validated. */
-    static final ValueSyntax ANY = ((ValueSyntax) (value, _) -> value).merged(CommonSyntaxes::mergeAny);
+    static final ValueSyntax ANY = ((ValueSyntax) (value, _) -> value).withMerge(CommonSyntaxes::mergeAny);
     /** A mapping, or a list of {@code KEY=VALUE}. A key may have no value. */
-    static final ValueSyntax PAIRS = named((value, _) -> value.isGiven() ? value.as(value.text()) : value)
-            .after((value, _) -> value.isList() ? pairs(value) : value);
+    static final ValueSyntax KEY_VALUES = mappingOf((value, _) -> value.isPresent() ? value.withContent(value.text()) : value)
+            .withPreprocessor((value, _) -> value.isList() ? parseKeyValues(value) : value);
 
     private CommonSyntaxes() {}
 
     /** Returns the syntax of a scalar. An empty string, such as the result of an unset variable, counts as absent. */
-    static ValueSyntax scalar(UnaryOperator<YamlValue> reading) {
-        return (value, source) -> source.isOpen(value)
+    static ValueSyntax scalar(UnaryOperator<YamlValue> normalizer) {
+        return (value, context) -> context.isUnresolved(value)
                 ? value
-                : value.text().isEmpty() ? value.emptied() : reading.apply(value);
+                : value.text().isEmpty() ? value.withNull() : normalizer.apply(value);
     }
 
-    static ValueSyntax word(String... words) {
-        return scalar(value -> value.as(Scalars.word(value, List.of(words))));
+    static ValueSyntax oneOf(String... choices) {
+        return scalar(value -> value.withContent(Scalars.parseChoice(value, List.of(choices))));
     }
 
     /** Returns the syntax implied by a field's type. */
     static ValueSyntax of(FieldDescriptor field) {
         if (field.isRepeated()) {
-            return SpecDocument.isLabels(field) ? PAIRS : TEXTS;
+            return SpecDocument.isLabels(field) ? KEY_VALUES : STRING_LIST;
         }
         return field.getJavaType() == FieldDescriptor.JavaType.STRING
-                ? TEXT
-                : scalar(value -> value.as(FieldValues.write(FieldValues.scalar(value, field), field).content()));
+                ? STRING
+                : scalar(value -> value.withContent(FieldValues.write(FieldValues.readScalar(value, field), field).content()));
     }
 
     /** Returns the syntax of a list to which later files append. */
@@ -61,90 +61,90 @@ final class CommonSyntaxes {
      * Returns the syntax of a list to which later files append. A later entry replaces the earlier entries that share
      * one of its merge keys.
      */
-    static ValueSyntax list(ValueSyntax item, Function<YamlValue, List<String>> identities) {
-        ValueSyntax list = (value, source) -> value.as(value.items().stream()
-                .filter(one -> one.isGiven() && !(one.isText() && one.text().isEmpty())).toList())
-                .mapItems(one -> item.read(one, source));
-        return list.merged((earlier, later) -> {
+    static ValueSyntax list(ValueSyntax item, Function<YamlValue, List<String>> mergeKeys) {
+        ValueSyntax list = (value, context) -> value.withContent(value.items().stream()
+                .filter(element -> element.isPresent() && !(element.isScalar() && element.text().isEmpty())).toList())
+                .mapItems(element -> item.read(element, context));
+        return list.withMerge((earlier, later) -> {
             Set<String> replaced = later.items().stream().filter(YamlValue::isMapping)
-                    .flatMap(one -> identities.apply(one).stream()).collect(Collectors.toSet());
-            Stream<YamlValue> kept = earlier.items().stream()
-                    .filter(one -> !one.isMapping() || Collections.disjoint(replaced, identities.apply(one)));
-            return later.as(Stream.concat(kept, later.items().stream()).toList());
+                    .flatMap(element -> mergeKeys.apply(element).stream()).collect(Collectors.toSet());
+            Stream<YamlValue> retained = earlier.items().stream()
+                    .filter(element -> !element.isMapping() || Collections.disjoint(replaced, mergeKeys.apply(element)));
+            return later.withContent(Stream.concat(retained, later.items().stream()).toList());
         });
     }
 
     /** Returns the syntax of a mapping with user-defined keys. */
-    static ValueSyntax named(ValueSyntax entry) {
-        ValueSyntax named = (value, source) -> value.mapEntries((_, one) -> isReset(one) ? one : entry.read(one, source));
-        return named.merged((earlier, later) -> mergeEntries(earlier, later, _ -> entry));
+    static ValueSyntax mappingOf(ValueSyntax entry) {
+        ValueSyntax mapping = (value, context) -> value.mapEntries((_, element) -> isReset(element) ? element : entry.read(element, context));
+        return mapping.withMerge((earlier, later) -> mergeEntries(earlier, later, _ -> entry));
     }
 
     /** Returns the syntax of a mapping with user-defined keys that may also be written as a list of just the keys. */
-    static ValueSyntax namedOrListed(ValueSyntax entry) {
-        return named(entry).after((value, _) -> {
+    static ValueSyntax mappingOrKeyList(ValueSyntax entry) {
+        return mappingOf(entry).withPreprocessor((value, _) -> {
             if (value.isMapping()) {
                 return value;
             }
             Map<String, YamlValue> entries = new LinkedHashMap<>();
-            value.items().forEach(name -> entries.put(name.text(), name.emptied()));
-            return value.as(entries);
+            value.items().forEach(name -> entries.put(name.text(), name.withNull()));
+            return value.withContent(entries);
         });
     }
 
     /** Converts a mapping to a list of its keys if none of its entries has content. */
-    static YamlValue listedIfBare(YamlValue named) {
-        return named.isMapping() && named.parts().stream().allMatch(entry -> entry.parts().isEmpty())
-                ? named.as(named.entries().keySet().stream().map(YamlValue::of).toList())
-                : named;
+    static YamlValue toKeyListIfNoValues(YamlValue mapping) {
+        return mapping.isMapping() && mapping.children().stream().allMatch(entry -> entry.children().isEmpty())
+                ? mapping.withContent(mapping.entries().keySet().stream().map(YamlValue::of).toList())
+                : mapping;
     }
 
-    static YamlValue mergeEntries(YamlValue earlier, YamlValue later, Function<String, ValueSyntax> forms) {
+    static YamlValue mergeEntries(YamlValue earlier, YamlValue later, Function<String, ValueSyntax> syntaxForKey) {
         Map<String, YamlValue> entries = new LinkedHashMap<>(earlier.entries());
         later.entries().forEach((key, value) -> entries.merge(key, value,
-                (first, second) -> first.isGiven() && second.merging() == YamlValue.Merging.USUAL
-                        ? forms.apply(key).merge(first, second)
+                (first, second) -> first.isPresent() && second.mergeMode() == YamlValue.MergeMode.DEFAULT
+                        ? syntaxForKey.apply(key).merge(first, second)
                         : second));
-        return later.as(entries);
+        return later.withContent(entries);
     }
 
     static boolean isReset(YamlValue value) {
-        return value.merging() == YamlValue.Merging.RESET;
+        return value.mergeMode() == YamlValue.MergeMode.RESET;
     }
 
     /** Removes the {@code !reset} entries; to be called after the last merge. */
     static YamlValue withoutResets(YamlValue value) {
         return value.isMapping()
-                ? value.filter(one -> !isReset(one)).mapEntries((_, one) -> withoutResets(one))
+                ? value.filter(element -> !isReset(element)).mapEntries((_, element) -> withoutResets(element))
                 : value;
     }
 
     /** Converts a list of {@code KEY=VALUE} to a mapping. */
-    static YamlValue pairs(YamlValue list) {
+    static YamlValue parseKeyValues(YamlValue list) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         for (YamlValue item : list.items()) {
             if (item.isMapping()) {
-                throw item.fault(
+                throw item.error(
                         "expected - KEY=VALUE, in quotes if it has \": \" in it; or KEY: VALUE without the dash");
             }
             if (!item.text().isEmpty()) {
                 String[] pair = item.text().split("=", 2);
-                entries.put(pair[0], pair.length == 1 ? item.emptied() : item.as(pair[1]));
+                entries.put(pair[0], pair.length == 1 ? item.withNull() : item.withContent(pair[1]));
             }
         }
-        return list.as(entries);
+        return list.withContent(entries);
     }
 
     /**
      * Converts a mapping to a list of {@code KEY=VALUE} if a key contains an unresolved variable, because mapping keys
      * are not interpolated.
      */
-    static YamlValue listedIfOpen(YamlValue pairs) {
-        return pairs.isMapping() && pairs.entries().keySet().stream().anyMatch(key -> key.contains("$"))
-                ? pairs.as(List.copyOf(
-                        pairs.mapEntries((key, value) -> value.as(value.isGiven() ? key + '=' + value.text() : key))
-                                .parts()))
-                : pairs;
+    static YamlValue toListIfUnresolvedKeys(YamlValue mapping) {
+        return mapping.isMapping() && mapping.entries().keySet().stream().anyMatch(key -> key.contains("$"))
+                ? mapping.withContent(List.copyOf(
+                        mapping.mapEntries((key, value) -> value.withContent(value.isPresent() ? key + '=' + value.text() : key))
+                                .children()))
+                : mapping;
     }
 
     private static YamlValue mergeAny(YamlValue earlier, YamlValue later) {

@@ -12,7 +12,7 @@ public final class ComposeException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /** A single error. */
-    record Entry(SourceLocation place, String text) {}
+    record Entry(SourceLocation location, String text) {}
 
     private final transient List<Entry> entries;
     private final boolean fatal;
@@ -29,9 +29,9 @@ public final class ComposeException extends RuntimeException {
     /** Returns the errors, sorted by file and line. */
     public List<String> lines() {
         return entries.stream()
-                .sorted(Comparator.comparing((Entry entry) -> entry.place().file())
-                        .thenComparingInt(entry -> entry.place().line()))
-                .map(entry -> InputQuoting.oneLine(entry.place().says(entry.text()))).distinct().toList();
+                .sorted(Comparator.comparing((Entry entry) -> entry.location().file())
+                        .thenComparingInt(entry -> entry.location().line()))
+                .map(entry -> InputQuoting.sanitize(entry.location().format(entry.text()))).distinct().toList();
     }
 
     @Override

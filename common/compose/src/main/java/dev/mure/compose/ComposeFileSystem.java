@@ -14,46 +14,46 @@ record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
     private static final int MAX_CONTENT_BYTES = 1 << 20;
 
     /** Returns the path for use in messages: relative if the file is below the working directory. */
-    String name(Path file) {
+    String displayName(Path file) {
         return (file.startsWith(workingDirectory) && !file.equals(workingDirectory) ? workingDirectory.relativize(file) : file)
                 .toString();
     }
 
     /** Reads a text file. Errors are reported at the location that references the file. */
-    String text(Path file, SourceLocation place) {
+    String readText(Path file, SourceLocation location) {
         try (InputStream in = Files.newInputStream(file)) {
-            return text(in, name(file), place);
+            return readText(in, displayName(file), location);
         } catch (IOException e) {
-            throw fault(name(file), place, e);
+            throw readError(displayName(file), location, e);
         }
     }
 
-    String text(InputStream in, String name, SourceLocation place) {
+    String readText(InputStream in, String name, SourceLocation location) {
         try {
             String text = TextFile.read(in, ExpansionBudget.MAX_FILE_BYTES);
-            budget.spend(place, 1, text.length());
+            budget.charge(location, 1, text.length());
             return text;
         } catch (IOException e) {
-            throw fault(name, place, e);
+            throw readError(name, location, e);
         }
     }
 
     /** Reads the raw content of a secret or config. */
-    ByteString content(Path file, SourceLocation place) {
+    ByteString readBytes(Path file, SourceLocation location) {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_CONTENT_BYTES + 1);
             if (bytes.length > MAX_CONTENT_BYTES) {
-                throw place.fault(name(file) + " has more than 1 MiB: put it into the image or a volume");
+                throw location.error(displayName(file) + " has more than 1 MiB: put it into the image or a volume");
             }
-            budget.spend(place, 1, bytes.length);
+            budget.charge(location, 1, bytes.length);
             return ByteString.copyFrom(bytes);
         } catch (IOException e) {
-            throw fault(name(file), place, e);
+            throw readError(displayName(file), location, e);
         }
     }
 
-    private static ComposeException fault(String name, SourceLocation place, IOException cause) {
-        return place.fault(switch (cause) {
+    private static ComposeException readError(String name, SourceLocation location, IOException cause) {
+        return location.error(switch (cause) {
             case NoSuchFileException _ -> "no such file: " + name;
             case AccessDeniedException _ -> "cannot read " + name + ": permission denied";
             default -> "cannot read " + name + ": " + cause.getMessage();

@@ -15,25 +15,25 @@ final class ComposeLoader {
     private static final String SERVICES = "services";
     private static final List<String> SECTIONS = List.of(SERVICES, "networks", "volumes", "secrets", "configs");
     private static final KeyTable INCLUDE =
-            new KeyTable().key("path", CommonSyntaxes.TEXTS).key("project_directory", CommonSyntaxes.TEXT).key("env_file", CommonSyntaxes.TEXTS);
+            new KeyTable().key("path", CommonSyntaxes.STRING_LIST).key("project_directory", CommonSyntaxes.STRING).key("env_file", CommonSyntaxes.STRING_LIST);
 
     static final KeyTable KEYS = new KeyTable()
-            .key("version", (version, _) -> version.emptied())
-            .key("name", CommonSyntaxes.TEXT)
-            .key("include", CommonSyntaxes.list((include, source) -> INCLUDE.read(include.orUnder("path"), source)))
+            .key("version", (version, _) -> version.withNull())
+            .key("name", CommonSyntaxes.STRING)
+            .key("include", CommonSyntaxes.list((include, context) -> INCLUDE.read(include.toMapping("path"), context)))
             // Services are read individually later, because they can extend each other.
-            .key(SERVICES, CommonSyntaxes.ANY.merged(CommonSyntaxes.named(ServiceKeys.FORM)::merge))
-            .key("networks", StackNamespace.declarations(NetworkKeys.DECLARATION))
-            .key("volumes", StackNamespace.declarations(MountKeys.DECLARATION))
-            .key("secrets", StackNamespace.declarations(SecretAndConfigKeys.SECRET))
-            .key("configs", StackNamespace.declarations(SecretAndConfigKeys.CONFIG))
-            .idle("it is for docker compose", "models");
+            .key(SERVICES, CommonSyntaxes.ANY.withMerge(CommonSyntaxes.mappingOf(ServiceKeys.SYNTAX)::merge))
+            .key("networks", StackNamespace.sectionSyntax(NetworkKeys.DECLARATION))
+            .key("volumes", StackNamespace.sectionSyntax(MountKeys.DECLARATION))
+            .key("secrets", StackNamespace.sectionSyntax(SecretAndConfigKeys.SECRET))
+            .key("configs", StackNamespace.sectionSyntax(SecretAndConfigKeys.CONFIG))
+            .ignore("it is for docker compose", "models");
 
-    private final Map<Path, List<YamlValue>> parsed = new HashMap<>();
+    private final Map<Path, List<YamlValue>> documentCache = new HashMap<>();
     /** The files currently being included and the services currently being extended, for cycle detection. */
-    private final Set<Object> open = new HashSet<>();
+    private final Set<Object> resolving = new HashSet<>();
     /** The context of each included file, by file name. Included files have their own variables. */
-    private final Map<String, ReadContext> included = new HashMap<>();
+    private final Map<String, ReadContext> includeContexts = new HashMap<>();
 
     private final ErrorCollector errors;
 
@@ -48,136 +48,136 @@ final class ComposeLoader {
      * Returns the context with the variables of the given env files added, or those of {@code .env} if no files are
      * given. Existing variables take precedence.
      */
-    static ReadContext withVariables(ReadContext source, List<YamlValue> files) {
-        boolean usual = files.isEmpty() && Files.isRegularFile(source.directory().resolve(".env"));
+    static ReadContext withEnvFiles(ReadContext context, List<YamlValue> files) {
+        boolean useDotEnv = files.isEmpty() && Files.isRegularFile(context.directory().resolve(".env"));
         Map<String, String> values = new HashMap<>();
-        for (YamlValue file : usual ? List.of(YamlValue.of(".env")) : files) {
-            Path path = source.path(file);
-            DotEnv.read(source.disk().name(path), source.disk().text(path, file.place()), source, values);
+        for (YamlValue file : useDotEnv ? List.of(YamlValue.of(".env")) : files) {
+            Path path = context.resolvePath(file);
+            DotEnv.read(context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()), context, values);
         }
-        return source.withDefaults(values);
+        return context.withDefaults(values);
     }
 
     /** Returns the context in which a part of the document was read. */
-    ReadContext sourceOf(YamlValue value, ReadContext main) {
-        return included.getOrDefault(value.place().file(), main);
+    ReadContext contextOf(YamlValue value, ReadContext main) {
+        return includeContexts.getOrDefault(value.location().file(), main);
     }
 
     /** Returns the YAML documents of a file, before interpolation and normalization. */
-    List<YamlValue> documents(YamlValue file, ReadContext source) {
+    List<YamlValue> readDocuments(YamlValue file, ReadContext context) {
         if (file.text().matches("(?s)([a-z]+://|git@).*")) {
-            throw file.fault("only files of this machine are read: fetch it first");
+            throw file.error("only files of this machine are read: fetch it first");
         }
-        return parsed.computeIfAbsent(source.path(file),
-                path -> YamlReader.read(source.disk().name(path), source.disk().text(path, file.place()),
-                        source.budget()));
+        return documentCache.computeIfAbsent(context.resolvePath(file),
+                path -> YamlReader.read(context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()),
+                        context.budget()));
     }
 
-    YamlValue merge(List<YamlValue> documents, ReadContext source) {
+    YamlValue merge(List<YamlValue> documents, ReadContext context) {
         YamlValue merged = YamlValue.of(Map.of());
-        for (YamlValue written : documents) {
+        for (YamlValue raw : documents) {
             // Top-level errors abort reading: without the declarations, every service would appear to be invalid.
-            ErrorCollector topLevel = new ErrorCollector();
-            YamlValue document = topLevel.attempt(() -> KEYS.read(interpolated(written.without(SERVICES), source), source))
-                    .orElse(YamlValue.NOTHING);
-            YamlValue services = topLevel.attempt(() -> written.get(SERVICES)).orElse(YamlValue.NOTHING);
-            YamlValue own = topLevel.attempt(() -> services.mapEntries(
-                    (name, service) -> CommonSyntaxes.isReset(service) ? service : service(name, services, source)))
-                    .orElse(YamlValue.NOTHING);
-            topLevel.throwIfAny();
-            YamlValue later = KEYS.merge(includes(document.get("include"), source),
-                    document.without("include").with(SERVICES, own));
+            ErrorCollector topLevelErrors = new ErrorCollector();
+            YamlValue document = topLevelErrors.attempt(() -> KEYS.read(interpolate(raw.without(SERVICES), context), context))
+                    .orElse(YamlValue.NULL);
+            YamlValue services = topLevelErrors.attempt(() -> raw.get(SERVICES)).orElse(YamlValue.NULL);
+            YamlValue current = topLevelErrors.attempt(() -> services.mapEntries(
+                    (name, service) -> CommonSyntaxes.isReset(service) ? service : readService(name, services, context)))
+                    .orElse(YamlValue.NULL);
+            topLevelErrors.throwIfAny();
+            YamlValue later = KEYS.merge(loadIncludes(document.get("include"), context),
+                    document.without("include").with(SERVICES, current));
             YamlValue earlier = merged.get(SERVICES)
-                    .mapEntries((name, service) -> EnvironmentKeys.yielding(service, own.get(name), source));
-            own.entries().keySet().stream().filter(earlier::has).map(earlier::get).forEach(source.budget()::spend);
-            source.budget().spend(written.place(),
-                    merged.parts().stream().mapToInt(section -> section.parts().size()).sum(), 0);
+                    .mapEntries((name, service) -> EnvironmentKeys.removeOverridden(service, current.get(name), context));
+            current.entries().keySet().stream().filter(earlier::has).map(earlier::get).forEach(context.budget()::charge);
+            context.budget().charge(raw.location(),
+                    merged.children().stream().mapToInt(section -> section.children().size()).sum(), 0);
             merged = KEYS.merge(merged.with(SERVICES, earlier), later);
         }
         return CommonSyntaxes.withoutResets(merged);
     }
 
-    private YamlValue service(String name, YamlValue neighbours, ReadContext source) {
-        YamlValue written = neighbours.get(name);
+    private YamlValue readService(String name, YamlValue siblings, ReadContext context) {
+        YamlValue raw = siblings.get(name);
         Map<String, YamlValue> keys = new LinkedHashMap<>();
-        errors.attempt(written::entries).orElse(Map.of()).forEach((key, value) -> errors.run(() -> keys
-                .putAll(ServiceKeys.FORM.read(interpolated(written.as(Map.of(key, value)), source), source)
+        errors.attempt(raw::entries).orElse(Map.of()).forEach((key, value) -> errors.run(() -> keys
+                .putAll(ServiceKeys.SYNTAX.read(interpolate(raw.withContent(Map.of(key, value)), context), context)
                         .entries())));
-        YamlValue service = written.as(keys);
+        YamlValue service = raw.withContent(keys);
         return service.has("extends")
-                ? errors.attempt(() -> extended(name, service, neighbours, source)).orElse(service.without("extends"))
+                ? errors.attempt(() -> resolveExtends(name, service, siblings, context)).orElse(service.without("extends"))
                 : service;
     }
 
-    private YamlValue extended(String own, YamlValue service, YamlValue neighbours, ReadContext source) {
-        YamlValue reference = ServiceKeys.EXTENDS.read(service.get("extends").orUnder("service"), source);
+    private YamlValue resolveExtends(String current, YamlValue service, YamlValue siblings, ReadContext context) {
+        YamlValue reference = ServiceKeys.EXTENDS.read(service.get("extends").toMapping("service"), context);
         YamlValue file = reference.get("file");
-        YamlValue others = file.isGiven()
-                ? documents(file, source).stream().findFirst().orElse(YamlValue.NOTHING).get(SERVICES)
-                : neighbours;
-        String name = reference.required("service").text();
-        if (!others.has(name)) {
-            throw reference.fault("there is no service " + InputQuoting.quoted(name) + ": "
-                    + InputQuoting.advice(name, (file.isGiven() ? others : others.without(own)).entries().keySet(),
+        YamlValue candidates = file.isPresent()
+                ? readDocuments(file, context).stream().findFirst().orElse(YamlValue.NULL).get(SERVICES)
+                : siblings;
+        String name = reference.getRequired("service").text();
+        if (!candidates.has(name)) {
+            throw reference.error("there is no service " + InputQuoting.quote(name) + ": "
+                    + InputQuoting.suggest(name, (file.isPresent() ? candidates : candidates.without(current)).entries().keySet(),
                             "say with file where it is"));
         }
-        YamlValue base = others.get(name);
-        source.budget().spend(base);
-        return ServiceKeys.FORM.merge(within(base.place(), reference,
+        YamlValue base = candidates.get(name);
+        context.budget().charge(base);
+        return ServiceKeys.SYNTAX.merge(withCycleCheck(base.location(), reference,
                 () -> CommonSyntaxes.withoutResets(
-                        service(name, others, file.isGiven() ? source.beside(source.path(file)) : source))),
+                        readService(name, candidates, file.isPresent() ? context.withDirectoryOf(context.resolvePath(file)) : context))),
                 service.without("extends"));
     }
 
-    private YamlValue includes(YamlValue includes, ReadContext source) {
-        List<YamlValue> projects = includes.items().stream().map(include -> include(include, source)).toList();
-        YamlValue all = YamlValue.NOTHING;
+    private YamlValue loadIncludes(YamlValue includes, ReadContext context) {
+        List<YamlValue> projects = includes.items().stream().map(include -> loadInclude(include, context)).toList();
+        YamlValue all = YamlValue.NULL;
         for (String section : SECTIONS) {
             Map<String, YamlValue> entries = new LinkedHashMap<>();
             projects.forEach(project -> project.get(section).entries().forEach((name, value) -> {
                 YamlValue first = entries.putIfAbsent(name, value);
                 if (first != null && !YamlWriter.write(first).equals(YamlWriter.write(value))) {
-                    throw value.fault(
-                            "is also in " + first.place().fileAndLine() + ", and differs: rename one of the two");
+                    throw value.error(
+                            "is also in " + first.location().fileAndLine() + ", and differs: rename one of the two");
                 }
             }));
-            all = all.withAny(section, YamlValue.of(entries));
+            all = all.withUnlessEmpty(section, YamlValue.of(entries));
         }
         return all;
     }
 
-    private YamlValue include(YamlValue include, ReadContext outer) {
+    private YamlValue loadInclude(YamlValue include, ReadContext outer) {
         List<YamlValue> files = include.get("path").items();
         if (files.isEmpty()) {
-            throw include.fault("name a file with path");
+            throw include.error("name a file with path");
         }
-        Path first = outer.path(files.getFirst());
-        ReadContext source = withVariables(
+        Path first = outer.resolvePath(files.getFirst());
+        ReadContext context = withEnvFiles(
                 include.has("project_directory")
-                        ? outer.in(outer.path(include.get("project_directory")))
-                        : outer.beside(first),
+                        ? outer.withDirectory(outer.resolvePath(include.get("project_directory")))
+                        : outer.withDirectoryOf(first),
                 include.get("env_file").mapItems(file -> CommonSyntaxes.PATH.read(file, outer)).items());
-        List<YamlValue> documents = files.stream().flatMap(file -> documents(file, outer).stream()).toList();
+        List<YamlValue> documents = files.stream().flatMap(file -> readDocuments(file, outer).stream()).toList();
         for (YamlValue document : documents) {
-            source.budget().spend(document);
-            included.put(document.place().file(), source);
+            context.budget().charge(document);
+            includeContexts.put(document.location().file(), context);
         }
-        return within(first, include, () -> merge(documents, source));
+        return withCycleCheck(first, include, () -> merge(documents, context));
     }
 
-    private YamlValue within(Object target, YamlValue reference, Supplier<YamlValue> reading) {
-        if (!open.add(target)) {
-            throw reference.fault("leads back to itself: leave it out");
+    private YamlValue withCycleCheck(Object target, YamlValue reference, Supplier<YamlValue> step) {
+        if (!resolving.add(target)) {
+            throw reference.error("leads back to itself: leave it out");
         }
         try {
-            ExpansionBudget.checkDepth(reference.place(), open.size());
-            return reading.get();
+            ExpansionBudget.checkDepth(reference.location(), resolving.size());
+            return step.get();
         } finally {
-            open.remove(target);
+            resolving.remove(target);
         }
     }
 
-    private static YamlValue interpolated(YamlValue written, ReadContext source) {
-        return source.interpolates() ? Interpolation.of(written, source) : written;
+    private static YamlValue interpolate(YamlValue raw, ReadContext context) {
+        return context.interpolates() ? Interpolation.interpolate(raw, context) : raw;
     }
 }

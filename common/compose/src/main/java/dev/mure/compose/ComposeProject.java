@@ -28,9 +28,9 @@ public final class ComposeProject {
     private static final String STANDARD_INPUT = "-";
     private static final String SERVICES = "services";
     /** Placeholder for the stack name when the files specify none. */
-    private static final String ANY_NAME = "STACK";
+    private static final String PLACEHOLDER_NAME = "STACK";
     /** Matches the prefix of a manager's message about a service and, optionally, one of its ports. */
-    private static final Pattern ABOUT_A_SERVICE =
+    private static final Pattern SERVICE_MESSAGE_PREFIX =
             Pattern.compile("service (?<name>\\S+): (?<port>publish: (?=(?:port (?<number>\\d+))?))?");
 
     /**
@@ -51,32 +51,32 @@ public final class ComposeProject {
     private final ErrorCollector errors;
     private final ComposeLoader loader;
     /** Cached by stack name. */
-    private final Map<String, ProblemLocator> places = new HashMap<>();
-    private final ReadContext source;
+    private final Map<String, ProblemLocator> locators = new HashMap<>();
+    private final ReadContext context;
     private final YamlValue document;
     /** The document including the services of inactive profiles. */
-    private final YamlValue whole;
+    private final YamlValue fullDocument;
 
     private ComposeProject(Input input, ErrorCollector errors) {
         this.errors = errors;
         loader = new ComposeLoader(errors);
         Path directory = input.workingDirectory().toAbsolutePath().normalize();
-        ReadContext shell =
+        ReadContext shellContext =
                 new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)), input.interpolate(),
                         new ComposeFileSystem(directory, new ExpansionBudget()), new WarningCollector());
-        List<YamlValue> documents = input.files().stream().flatMap(file -> documents(file, input, shell).stream()).toList();
+        List<YamlValue> documents = input.files().stream().flatMap(file -> readDocuments(file, input, shellContext).stream()).toList();
         String first = input.files().getFirst();
         // A shell's process substitution, <(command), has no meaningful directory.
-        boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shell.path(YamlValue.of(first)));
-        source = ComposeLoader.withVariables(piped ? shell : shell.beside(shell.path(YamlValue.of(first))),
-                input.envFiles().stream().map(file -> YamlValue.of(shell.path(YamlValue.of(file)).toString())).toList());
-        YamlValue merged = loader.merge(documents, source);
+        boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shellContext.resolvePath(YamlValue.of(first)));
+        context = ComposeLoader.withEnvFiles(piped ? shellContext : shellContext.withDirectoryOf(shellContext.resolvePath(YamlValue.of(first))),
+                input.envFiles().stream().map(file -> YamlValue.of(shellContext.resolvePath(YamlValue.of(file)).toString())).toList());
+        YamlValue merged = loader.merge(documents, context);
         if (merged.get(SERVICES).entries().isEmpty()) {
-            throw new SourceLocation(shown(first), 0).fault("has no services: list them under the top-level key services");
+            throw new SourceLocation(displayName(first), 0).error("has no services: list them under the top-level key services");
         }
-        ComposeLoader.KEYS.warn(merged, source.warnings());
-        whole = merged;
-        document = merged.with(SERVICES, services(merged.get(SERVICES), input.profiles()));
+        ComposeLoader.KEYS.warnAboutIgnored(merged, context.warnings());
+        fullDocument = merged;
+        document = merged.with(SERVICES, activeServices(merged.get(SERVICES), input.profiles()));
     }
 
     /**
@@ -89,11 +89,11 @@ public final class ComposeProject {
         try {
             project = new ComposeProject(input, errors);
         } catch (ComposeException e) {
-            throw errors.endingWith(e);
+            throw errors.toFatal(e);
         }
         if (input.interpolate()) {
             // Run only to collect warnings, which do not depend on the stack name.
-            StackSpec _ = project.reader(ANY_NAME, errors.copy()).read(_ -> ByteString.EMPTY);
+            StackSpec _ = project.reader(PLACEHOLDER_NAME, errors.copy()).read(_ -> ByteString.EMPTY);
         }
         return project;
     }
@@ -108,21 +108,21 @@ public final class ComposeProject {
      * secrets is not included.
      */
     public String config() {
-        ErrorCollector found = errors.copy();
-        if (source.interpolates()) {
-            StackSpec _ = reader(ANY_NAME, found).read(_ -> ByteString.EMPTY);
+        ErrorCollector allErrors = errors.copy();
+        if (context.interpolates()) {
+            StackSpec _ = reader(PLACEHOLDER_NAME, allErrors).read(_ -> ByteString.EMPTY);
         }
-        found.throwIfAny();
+        allErrors.throwIfAny();
         YamlValue services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
-                .ordered(service.withAny("depends_on", CommonSyntaxes.listedIfBare(service.get("depends_on")))));
-        YamlValue all = ComposeLoader.KEYS.ordered(document.with(SERVICES, services));
-        return YamlWriter.write(source.interpolates() ? Interpolation.escaped(all) : withOpenKeys(all));
+                .sortKeys(service.withUnlessEmpty("depends_on", CommonSyntaxes.toKeyListIfNoValues(service.get("depends_on")))));
+        YamlValue all = ComposeLoader.KEYS.sortKeys(document.with(SERVICES, services));
+        return YamlWriter.write(context.interpolates() ? Interpolation.escape(all) : preserveUnresolvedKeys(all));
     }
 
-    private static YamlValue withOpenKeys(YamlValue value) {
+    private static YamlValue preserveUnresolvedKeys(YamlValue value) {
         return value.isMapping()
-                ? value.mapEntries((key, part) -> withOpenKeys(
-                        key.equals("labels") || key.equals("environment") ? CommonSyntaxes.listedIfOpen(part) : part))
+                ? value.mapEntries((key, child) -> preserveUnresolvedKeys(
+                        key.equals("labels") || key.equals("environment") ? CommonSyntaxes.toListIfUnresolvedKeys(child) : child))
                 : value;
     }
 
@@ -137,7 +137,7 @@ public final class ComposeProject {
     /** Returns the spec of the stack, validated by the given checks instead of the managers' rules. */
     StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
         StackReader reader = reader(name, errors.copy());
-        StackSpec stack = reader.read(file -> SecretAndConfigKeys.content(file, loader.sourceOf(file, source)));
+        StackSpec stack = reader.read(file -> SecretAndConfigKeys.readContent(file, loader.contextOf(file, context)));
         checks.accept(reader, stack);
         reader.errors().throwIfAny();
         return stack;
@@ -145,80 +145,80 @@ public final class ComposeProject {
 
     /** Runs every check that needs no cluster. Without interpolation, only the syntax can be checked. */
     public void check() {
-        if (source.interpolates()) {
-            StackSpec _ = stack(name().filter(StackValidation::isName).orElse(ANY_NAME));
+        if (context.interpolates()) {
+            StackSpec _ = stack(name().filter(StackValidation::isValidName).orElse(PLACEHOLDER_NAME));
         }
         errors.throwIfAny();
     }
 
     /** Returns the full names of the services that are in no active profile. */
     public List<String> inactiveServices(String stack) {
-        StackNamespace namespace = new StackNamespace(stack, whole, source.warnings());
-        return whole.get(SERVICES).entries().keySet().stream().filter(key -> !document.get(SERVICES).has(key))
+        StackNamespace namespace = new StackNamespace(stack, fullDocument, context.warnings());
+        return fullDocument.get(SERVICES).entries().keySet().stream().filter(key -> !document.get(SERVICES).has(key))
                 .map(namespace::serviceName).toList();
     }
 
     /** Returns the warnings, one line each, prefixed with file and line. */
     public List<String> warnings() {
-        return source.warnings().lines();
+        return context.warnings().lines();
     }
 
     /**
      * Adds the file and line to a manager's message about a service of the stack, and refers to ports by their compose
      * key.
      */
-    public String placed(String stack, String message) {
-        Matcher about = ABOUT_A_SERVICE.matcher(message);
-        if (!about.lookingAt()) {
+    public String addLocation(String stack, String message) {
+        Matcher matcher = SERVICE_MESSAGE_PREFIX.matcher(message);
+        if (!matcher.lookingAt()) {
             return message;
         }
-        boolean port = about.group("port") != null;
-        SourceLocation place =
-                places.computeIfAbsent(stack, _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector())))
-                        .of(new SpecProblem.Location(SpecProblem.Kind.SERVICE, about.group("name"),
-                                port ? "endpoint.ports" : "",
-                                Objects.requireNonNullElse(about.group("number"), "")));
-        if (place.equals(SourceLocation.NONE)) {
+        boolean aboutPort = matcher.group("port") != null;
+        SourceLocation location =
+                locators.computeIfAbsent(stack, _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector())))
+                        .locate(new SpecProblem.Location(SpecProblem.Kind.SERVICE, matcher.group("name"),
+                                aboutPort ? "endpoint.ports" : "",
+                                Objects.requireNonNullElse(matcher.group("number"), "")));
+        if (location.equals(SourceLocation.NONE)) {
             return message;
         }
         return InputQuoting
-                .oneLine(port ? place.says(message.substring(about.end())) : place.fileAndLine() + ": " + message);
+                .sanitize(aboutPort ? location.format(message.substring(matcher.end())) : location.fileAndLine() + ": " + message);
     }
 
-    private List<YamlValue> documents(String file, Input input, ReadContext shell) {
+    private List<YamlValue> readDocuments(String file, Input input, ReadContext shellContext) {
         return file.equals(STANDARD_INPUT)
-                ? YamlReader.read(shown(file), shell.disk().text(input.standardInput(), shown(file), SourceLocation.NONE),
-                        shell.budget())
-                : loader.documents(YamlValue.of(file), shell);
+                ? YamlReader.read(displayName(file), shellContext.fileSystem().readText(input.standardInput(), displayName(file), SourceLocation.NONE),
+                        shellContext.budget())
+                : loader.readDocuments(YamlValue.of(file), shellContext);
     }
 
-    private static String shown(String file) {
+    private static String displayName(String file) {
         return file.equals(STANDARD_INPUT) ? "standard input" : file;
     }
 
-    private YamlValue services(YamlValue all, List<String> given) {
-        Set<String> known = all.parts().stream().flatMap(service -> service.get("profiles").texts().stream())
+    private YamlValue activeServices(YamlValue all, List<String> requestedProfiles) {
+        Set<String> knownProfiles = all.children().stream().flatMap(service -> service.get("profiles").strings().stream())
                 .collect(Collectors.toCollection(TreeSet::new));
-        for (String profile : given) {
-            if (!known.contains(profile) && !profile.equals("*")) {
-                source.warnings().add(all.place(), "none has the profile " + InputQuoting.quoted(profile) + ": "
-                        + InputQuoting.advice(profile, known, "leave it out"));
+        for (String profile : requestedProfiles) {
+            if (!knownProfiles.contains(profile) && !profile.equals("*")) {
+                context.warnings().add(all.location(), "none has the profile " + InputQuoting.quote(profile) + ": "
+                        + InputQuoting.suggest(profile, knownProfiles, "leave it out"));
             }
         }
-        List<String> profiles = given.isEmpty()
-                ? Stream.of(source.variable("COMPOSE_PROFILES").orElse("").split(",")).map(String::strip).toList()
-                : given;
-        YamlValue active = ServiceDependencies.active(all, Set.copyOf(profiles), source, errors);
+        List<String> profiles = requestedProfiles.isEmpty()
+                ? Stream.of(context.variable("COMPOSE_PROFILES").orElse("").split(",")).map(String::strip).toList()
+                : requestedProfiles;
+        YamlValue active = ServiceDependencies.activeServices(all, Set.copyOf(profiles), context, errors);
         if (active.entries().isEmpty()) {
-            throw all.fault("all are turned off: add --profile " + known.iterator().next());
+            throw all.error("all are turned off: add --profile " + knownProfiles.iterator().next());
         }
-        return source.interpolates()
+        return context.interpolates()
                 ? active.mapEntries((_, service) -> errors
-                        .attempt(() -> EnvironmentKeys.resolved(service, loader.sourceOf(service, source))).orElse(service))
+                        .attempt(() -> EnvironmentKeys.resolve(service, loader.contextOf(service, context))).orElse(service))
                 : active;
     }
 
-    private StackReader reader(String name, ErrorCollector found) {
-        return new StackReader(new StackNamespace(name, document, source.warnings()), found);
+    private StackReader reader(String name, ErrorCollector allErrors) {
+        return new StackReader(new StackNamespace(name, document, context.warnings()), allErrors);
     }
 }

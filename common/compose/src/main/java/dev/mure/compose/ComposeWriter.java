@@ -24,24 +24,24 @@ public final class ComposeWriter {
      */
     public static String write(StackSpec stack) {
         Declarations declarations = new Declarations(stack.getName());
-        stack.getNetworksList().forEach(network -> declarations.own(NETWORKS, network.getName(), network(network)));
-        stack.getConfigsList().forEach(config -> declarations.own(SecretAndConfigKeys.CONFIGS, config.getName(), config(config)));
+        stack.getNetworksList().forEach(network -> declarations.declareOwned(NETWORKS, network.getName(), network(network)));
+        stack.getConfigsList().forEach(config -> declarations.declareOwned(SecretAndConfigKeys.CONFIGS, config.getName(), config(config)));
         Map<String, String> keys = new HashMap<>();
         stack.getServicesList().stream().map(service -> service.getSpec().getName())
                 .forEach(name -> keys.put(name, declarations.key(SERVICES, name)));
         for (StackService service : stack.getServicesList()) {
             String key = declarations.key(SERVICES, service.getSpec().getName());
             // A dependency may have been removed manually.
-            YamlValue awaited = YamlValue.of(service.getDependsOnList().stream()
+            YamlValue dependencies = YamlValue.of(service.getDependsOnList().stream()
                     .flatMap(name -> Stream.ofNullable(keys.get(name))).map(YamlValue::of).toList());
-            declarations.put(SERVICES, key, ServiceKeys.KEYS.ordered(
-                    new ServiceWriter(key, service.getSpec(), declarations).write().withAny("depends_on", awaited)));
+            declarations.put(SERVICES, key, ServiceKeys.KEYS.sortKeys(
+                    new ServiceWriter(key, service.getSpec(), declarations).write().withUnlessEmpty("depends_on", dependencies)));
         }
         YamlValue document = declarations.namespace().document();
-        if (document.get(NETWORKS).get(NetworkKeys.DEFAULT).parts().isEmpty()) {
-            document = document.withAny(NETWORKS, document.get(NETWORKS).without(NetworkKeys.DEFAULT));
+        if (document.get(NETWORKS).get(NetworkKeys.DEFAULT).children().isEmpty()) {
+            document = document.withUnlessEmpty(NETWORKS, document.get(NETWORKS).without(NetworkKeys.DEFAULT));
         }
-        return YamlWriter.write(Interpolation.escaped(ComposeLoader.KEYS.ordered(document)));
+        return YamlWriter.write(Interpolation.escape(ComposeLoader.KEYS.sortKeys(document)));
     }
 
     private static YamlValue network(StackNetwork network) {
@@ -49,7 +49,7 @@ public final class ComposeWriter {
         String subnet = network.getNetwork().getSubnet();
         return subnet.isEmpty()
                 ? fields
-                : fields.with("ipam", YamlValue.of(List.of(YamlValue.of(subnet).orUnder("subnet"))).orUnder("config"));
+                : fields.with("ipam", YamlValue.of(List.of(YamlValue.of(subnet).toMapping("subnet"))).toMapping("config"));
     }
 
     private static YamlValue config(StackFile config) {
@@ -57,6 +57,6 @@ public final class ComposeWriter {
         String text = config.getData().toStringUtf8();
         return config.getData().isValidUtf8() && text.indexOf(0) < 0
                 ? fields.with("content", text)
-                : fields.with(MureExtension.KEY, MureExtension.between(config.toBuilder().clearData().build(), config));
+                : fields.with(MureExtension.KEY, MureExtension.diff(config.toBuilder().clearData().build(), config));
     }
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 
 /** Collects the top-level sections of a compose file being written, and assigns short keys to full names. */
 final class Declarations {
-    private record Name(String section, String whole) {}
+    private record Name(String section, String fullName) {}
 
     private final String stack;
     private final Map<Name, String> keys = new HashMap<>();
@@ -24,28 +24,28 @@ final class Declarations {
     String key(String section, String name) {
         return keys.computeIfAbsent(new Name(section, name), _ -> {
             boolean prefixed = name.startsWith(stack + '_') && name.length() > stack.length() + 1;
-            String wanted = name.substring(prefixed ? stack.length() + 1 : 0).replaceAll("[{}]", "")
+            String preferredKey = name.substring(prefixed ? stack.length() + 1 : 0).replaceAll("[{}]", "")
                     .replaceAll("^\\.|[^\\w.-]", "_");
-            String key = wanted;
-            for (int number = 2; section(section).putIfAbsent(key, YamlValue.NOTHING) != null; number++) {
-                key = wanted + '-' + number;
+            String key = preferredKey;
+            for (int suffix = 2; section(section).putIfAbsent(key, YamlValue.NULL) != null; suffix++) {
+                key = preferredKey + '-' + suffix;
             }
             return key;
         });
     }
 
     /** Declares an object that the stack owns, and returns its key. The first declaration of a name wins. */
-    String own(String section, String name, YamlValue declaration) {
+    String declareOwned(String section, String name, YamlValue declaration) {
         return declare(section, name,
-                declaration.withAny("labels", declaration.get("labels").without(StackLabel.KEY)));
+                declaration.withUnlessEmpty("labels", declaration.get("labels").without(StackLabel.KEY)));
     }
 
     /**
      * Returns the key of an object that a service references, and declares the object as external unless it is already
      * declared.
      */
-    String used(String section, String name) {
-        return declare(section, name, YamlValue.NOTHING.asBare(true).orUnder("external"));
+    String reference(String section, String name) {
+        return declare(section, name, YamlValue.NULL.withUnquoted(true).toMapping("external"));
     }
 
     void put(String section, String key, YamlValue value) {
@@ -61,8 +61,8 @@ final class Declarations {
 
     private String declare(String section, String name, YamlValue declaration) {
         String key = key(section, name);
-        YamlValue named = namespace().name(key, declaration).equals(name) ? declaration : declaration.with("name", name);
-        section(section).replace(key, YamlValue.NOTHING, named);
+        YamlValue named = namespace().fullName(key, declaration).equals(name) ? declaration : declaration.with("name", name);
+        section(section).replace(key, YamlValue.NULL, named);
         return key;
     }
 

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  * values.
  */
 final class DotEnv {
-    private static final Pattern NOTHING = Pattern.compile("\\h*+(?:#[^\\n]*+)?(?:\\n|\\z)");
+    private static final Pattern END_OF_LINE = Pattern.compile("\\h*+(?:#[^\\n]*+)?(?:\\n|\\z)");
     private static final Pattern KEY = Pattern.compile("\\h*+(?:export\\h++)?([\\p{L}\\p{N}_.\\[\\]-]++)\\h*+([=:]?)");
     private static final Pattern QUOTE = Pattern.compile("\\h*+([\"'])");
     private static final Pattern UNQUOTED = Pattern.compile("\\h*+([^\\n]*?)(?= #|\\n|\\z)");
@@ -17,72 +17,72 @@ final class DotEnv {
 
     private final String text;
     private final Matcher matcher;
-    private final ReadContext source;
+    private final ReadContext context;
     private final Map<String, String> values;
-    private int at;
+    private int position;
     private int line = 1;
 
-    private DotEnv(String text, ReadContext source, Map<String, String> values) {
+    private DotEnv(String text, ReadContext context, Map<String, String> values) {
         this.values = values;
         this.text = text.replace("\r\n", "\n").replace('\r', '\n');
-        this.matcher = NOTHING.matcher(this.text);
-        this.source = source.withDefaults(values);
+        this.matcher = END_OF_LINE.matcher(this.text);
+        this.context = context.withDefaults(values);
     }
 
     /** Adds the file's variables to {@code values}. The file may reference the values of earlier files. */
-    static void read(String file, String text, ReadContext source, Map<String, String> values) {
-        DotEnv reader = new DotEnv(text, source, values);
-        while (reader.at < reader.text.length()) {
-            if (!reader.take(NOTHING)) {
-                reader.entry(new SourceLocation(file, reader.line));
+    static void read(String file, String text, ReadContext context, Map<String, String> values) {
+        DotEnv reader = new DotEnv(text, context, values);
+        while (reader.position < reader.text.length()) {
+            if (!reader.consume(END_OF_LINE)) {
+                reader.readEntry(new SourceLocation(file, reader.line));
             }
         }
     }
 
-    private void entry(SourceLocation place) {
-        source.budget().spend(place, 1, 0);
-        if (!take(KEY)) {
-            throw place.fault("expected KEY=VALUE");
+    private void readEntry(SourceLocation location) {
+        context.budget().charge(location, 1, 0);
+        if (!consume(KEY)) {
+            throw location.error("expected KEY=VALUE");
         }
         String key = matcher.group(1);
         if (matcher.group(2).isEmpty()) {
-            source.variable(key).ifPresent(value -> values.put(key, value));
-        } else if (take(QUOTE)) {
-            values.put(key, quoted(matcher.group(1).charAt(0), place));
-        } else if (take(UNQUOTED)) {
+            context.variable(key).ifPresent(value -> values.put(key, value));
+        } else if (consume(QUOTE)) {
+            values.put(key, readQuoted(matcher.group(1).charAt(0), location));
+        } else if (consume(UNQUOTED)) {
             String value = matcher.group(1).strip();
             if (value.startsWith("#") && matcher.start(1) > matcher.start()) {
-                source.warnings().add(place, "the text from # on is the value of " + key
+                context.warnings().add(location, "the text from # on is the value of " + key
                         + ", as with Compose: for an empty value with a comment, write \"\" before it");
             }
-            values.put(key, Interpolation.of(value, place, source));
+            values.put(key, Interpolation.interpolate(value, location, context));
         }
-        if (!take(NOTHING)) {
-            throw place.fault("expected KEY=VALUE, with no blank in the key and nothing after a closing quote");
+        if (!consume(END_OF_LINE)) {
+            throw location.error("expected KEY=VALUE, with no blank in the key and nothing after a closing quote");
         }
     }
 
-    private String quoted(char quote, SourceLocation place) {
+    private String readQuoted(char quote, SourceLocation location) {
         StringBuilder value = new StringBuilder();
-        for (int i = at; i < text.length(); i++) {
+        for (int i = position; i < text.length(); i++) {
             char character = text.charAt(i);
             if (character == quote) {
-                moveTo(i + 1);
-                return quote == '"' ? Interpolation.of(value.toString(), place, source) : value.toString();
+                advanceTo(i + 1);
+                return quote == '"' ? Interpolation.interpolate(value.toString(), location, context) : value.toString();
             } else if (character == '\\' && quote == '"'
                     && matcher.usePattern(OCTAL).region(i + 1, text.length()).lookingAt()) {
                 value.append((char) Integer.parseInt(matcher.group(), 8));
                 i += matcher.group().length();
             } else if (character == '\\' && i + 1 < text.length()) {
-                value.append(escaped(text.charAt(++i), quote));
+                value.append(unescape(text.charAt(++i), quote));
             } else {
                 value.append(character);
             }
         }
-        throw place.fault("close the quote");
+        throw location.error("close the quote");
     }
 
-    private static String escaped(char character, char quote) {
+    private static String unescape(char character, char quote) {
         if (quote == '\'') {
             return character == quote ? "'" : "\\" + character;
         }
@@ -100,17 +100,17 @@ final class DotEnv {
         };
     }
 
-    private boolean take(Pattern pattern) {
-        boolean found = matcher.usePattern(pattern).region(at, text.length()).lookingAt();
+    private boolean consume(Pattern pattern) {
+        boolean found = matcher.usePattern(pattern).region(position, text.length()).lookingAt();
         if (found) {
-            moveTo(matcher.end());
+            advanceTo(matcher.end());
         }
         return found;
     }
 
-    private void moveTo(int end) {
-        while (at < end) {
-            line += text.charAt(at++) == '\n' ? 1 : 0;
+    private void advanceTo(int end) {
+        while (position < end) {
+            line += text.charAt(position++) == '\n' ? 1 : 0;
         }
     }
 }

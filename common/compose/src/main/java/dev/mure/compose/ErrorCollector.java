@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 /** Collects the errors of independent steps, so that one run reports all of them. */
 final class ErrorCollector {
     /** Beyond this number, errors most likely share a cause and are not worth listing. */
-    private static final int MAX = 100;
+    private static final int MAX_ERRORS = 100;
 
     /**
      * A set, because a fatal error carries all earlier errors, and each enclosing step adds them again as it
@@ -45,7 +45,7 @@ final class ErrorCollector {
     /** Records the error. Throws all errors collected so far if it is fatal or if there are too many. */
     void add(ComposeException error) {
         entries.addAll(error.entries());
-        if (error.isFatal() || entries.size() >= MAX) {
+        if (error.isFatal() || entries.size() >= MAX_ERRORS) {
             throw new ComposeException(entries, true);
         }
     }
@@ -55,7 +55,7 @@ final class ErrorCollector {
     }
 
     /** Returns a fatal exception with all errors collected so far, followed by the one that aborted reading. */
-    ComposeException endingWith(ComposeException last) {
+    ComposeException toFatal(ComposeException last) {
         List<ComposeException.Entry> all = new ArrayList<>(entries);
         all.addAll(last.entries());
         return new ComposeException(all, true);

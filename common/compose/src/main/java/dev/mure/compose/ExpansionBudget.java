@@ -13,30 +13,30 @@ final class ExpansionBudget {
     private long values;
     private long characters;
 
-    void spend(SourceLocation place, int moreValues, int moreCharacters) {
+    void charge(SourceLocation location, int moreValues, int moreCharacters) {
         values += moreValues;
         characters += moreCharacters;
         if (values > MAX_VALUES || characters > MAX_CHARACTERS) {
-            throw tooMuch(place);
+            throw limitExceeded(location);
         }
     }
 
     /** Charges for one more use of the value, including its children. */
-    YamlValue spend(YamlValue value) {
-        spend(value.place(), 1, value.place().key().length() + (value.isText() ? value.text().length() : 0));
-        value.parts().forEach(this::spend);
+    YamlValue charge(YamlValue value) {
+        charge(value.location(), 1, value.location().key().length() + (value.isScalar() ? value.text().length() : 0));
+        value.children().forEach(this::charge);
         return value;
     }
 
-    static ComposeException tooMuch(SourceLocation place) {
-        return place.fault("written out, the files have more than " + MAX_VALUES + " values or "
+    static ComposeException limitExceeded(SourceLocation location) {
+        return location.error("written out, the files have more than " + MAX_VALUES + " values or "
                 + (MAX_CHARACTERS >> 20) + " MiB: split the stack").asFatal();
     }
 
-    static void checkDepth(SourceLocation place, int depth) {
+    static void checkDepth(SourceLocation location, int depth) {
         if (depth > MAX_DEPTH) {
-            throw new SourceLocation(place.file(), place.line())
-                    .fault("nested more than " + MAX_DEPTH + " deep: write it flatter").asFatal();
+            throw new SourceLocation(location.file(), location.line())
+                    .error("nested more than " + MAX_DEPTH + " deep: write it flatter").asFatal();
         }
     }
 }

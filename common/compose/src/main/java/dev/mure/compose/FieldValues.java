@@ -23,7 +23,7 @@ final class FieldValues {
     private FieldValues() {}
 
     /** True if the field is a message that is written as a mapping of its fields. */
-    static boolean hasFields(FieldDescriptor field) {
+    static boolean isNestedMessage(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !isDuration(field)
                 && !field.getMessageType().equals(Share.getDescriptor());
     }
@@ -31,84 +31,84 @@ final class FieldValues {
     /** Returns a value that can be assigned to the given field of the message. */
     static Object read(YamlValue value, FieldDescriptor field, Message.Builder message) {
         if (SpecDocument.isLabels(field)) {
-            return labels(value);
+            return toLabels(value);
         }
         return field.isRepeated()
-                ? value.items().stream().map(item -> readOne(item, field, message)).toList()
-                : readOne(value, field, message);
+                ? value.items().stream().map(item -> readElement(item, field, message)).toList()
+                : readElement(value, field, message);
     }
 
-    private static Object readOne(YamlValue value, FieldDescriptor field, Message.Builder message) {
-        return hasFields(field)
+    private static Object readElement(YamlValue value, FieldDescriptor field, Message.Builder message) {
+        return isNestedMessage(field)
                 ? MureExtension.apply(value, message.newBuilderForField(field)).build()
-                : scalar(value, field);
+                : readScalar(value, field);
     }
 
-    static Object scalar(YamlValue value, FieldDescriptor field) {
+    static Object readScalar(YamlValue value, FieldDescriptor field) {
         return switch (field.getJavaType()) {
             case STRING -> value.text();
-            case BOOLEAN -> Scalars.truth(value);
-            case INT -> isMode(field) ? Scalars.mode(value) : Scalars.count(value);
+            case BOOLEAN -> Scalars.parseBoolean(value);
+            case INT -> isMode(field) ? Scalars.parseFileMode(value) : Scalars.parseUnsignedInt(value);
             case LONG -> isCpus(field)
                     ? Scalars.parse(value, CpuAmount.EXPECTED, CpuAmount::parse)
-                    : isSize(field) ? Scalars.size(value) : Scalars.number(value);
+                    : isSize(field) ? Scalars.size(value) : Scalars.parseLong(value);
             case FLOAT -> Scalars.parse(value, "a number such as 0.25",
                     text -> DockerText.decimal(Float.parseFloat(text)).floatValue());
-            case ENUM -> constant(value, field);
-            case BYTE_STRING -> bytes(value);
+            case ENUM -> readEnum(value, field);
+            case BYTE_STRING -> readBytes(value);
             case MESSAGE -> isDuration(field)
-                    ? Scalars.duration(value)
+                    ? Scalars.parseDuration(value)
                     : Scalars.parse(value, ShareText.EXPECTED, ShareText::parse);
             case DOUBLE ->
                     throw new IllegalArgumentException("field: " + field + " (expected: of a type that specs have)");
         };
     }
 
-    static YamlValue write(Object held, FieldDescriptor field) {
-        return switch (held) {
-            case List<?> labels when SpecDocument.isLabels(field) -> mapping(labels);
+    static YamlValue write(Object value, FieldDescriptor field) {
+        return switch (value) {
+            case List<?> labels when SpecDocument.isLabels(field) -> toMapping(labels);
             case List<?> list -> YamlValue.of(list.stream().map(item -> write(item, field)).toList());
             case String text -> YamlValue.of(text);
-            case Integer mode when isMode(field) -> YamlValue.NOTHING.asBare('0' + Integer.toOctalString(mode));
-            case Integer count -> YamlValue.NOTHING.asBare(Integer.toUnsignedString(count));
-            case Long cpus when isCpus(field) -> YamlValue.of(CpuAmount.print(cpus));
+            case Integer mode when isMode(field) -> YamlValue.NULL.withUnquoted('0' + Integer.toOctalString(mode));
+            case Integer count -> YamlValue.NULL.withUnquoted(Integer.toUnsignedString(count));
+            case Long cpus when isCpus(field) -> YamlValue.of(CpuAmount.format(cpus));
             case Long bytes when isSize(field) -> YamlValue.of(Scalars.size(bytes));
-            case Float number -> YamlValue.NOTHING.asBare(DockerText.decimal(number).toPlainString());
-            case EnumValueDescriptor constant -> YamlValue.of(SpecDocument.word(constant));
+            case Float number -> YamlValue.NULL.withUnquoted(DockerText.decimal(number).toPlainString());
+            case EnumValueDescriptor constant -> YamlValue.of(SpecDocument.enumName(constant));
             case ByteString bytes ->
                     YamlValue.of(Base64.getMimeEncoder().encodeToString(bytes.toByteArray()).replace("\r", ""));
-            case Duration duration -> YamlValue.of(GoDuration.print(DockerText.of(duration)));
-            case Share share -> YamlValue.NOTHING.asBare(ShareText.print(share));
-            case Message message -> MureExtension.between(message.getDefaultInstanceForType(), message);
-            default -> YamlValue.NOTHING.asBare(held);
+            case Duration duration -> YamlValue.of(GoDuration.format(DockerText.of(duration)));
+            case Share share -> YamlValue.NULL.withUnquoted(ShareText.format(share));
+            case Message message -> MureExtension.diff(message.getDefaultInstanceForType(), message);
+            default -> YamlValue.NULL.withUnquoted(value);
         };
     }
 
     /** Converts a mapping to labels, sorted by key. */
-    static List<Label> labels(YamlValue mapping) {
+    static List<Label> toLabels(YamlValue mapping) {
         return new TreeMap<>(mapping.entries()).entrySet().stream()
                 .map(entry -> Label.newBuilder().setKey(entry.getKey()).setValue(entry.getValue().text()).build())
                 .toList();
     }
 
-    static YamlValue mapping(List<?> labels) {
+    static YamlValue toMapping(List<?> labels) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         labels.stream().map(Label.class::cast)
                 .forEach(label -> entries.put(label.getKey(), YamlValue.of(label.getValue())));
         return YamlValue.of(entries);
     }
 
-    private static EnumValueDescriptor constant(YamlValue value, FieldDescriptor field) {
+    private static EnumValueDescriptor readEnum(YamlValue value, FieldDescriptor field) {
         List<EnumValueDescriptor> constants = field.getEnumType().getValues().stream().skip(1).toList();
-        List<String> words = constants.stream().map(SpecDocument::word).toList();
-        return constants.get(words.indexOf(Scalars.word(value, words)));
+        List<String> names = constants.stream().map(SpecDocument::enumName).toList();
+        return constants.get(names.indexOf(Scalars.parseChoice(value, names)));
     }
 
-    private static ByteString bytes(YamlValue value) {
+    private static ByteString readBytes(YamlValue value) {
         try {
             return ByteString.copyFrom(Base64.getDecoder().decode(value.text().replaceAll("\\s", "")));
         } catch (IllegalArgumentException e) {
-            throw value.fault("expected Base64");
+            throw value.error("expected Base64");
         }
     }
 

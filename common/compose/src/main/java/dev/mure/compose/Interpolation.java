@@ -13,31 +13,31 @@ final class Interpolation {
     private static final Pattern OPERATOR = Pattern.compile(":?[-+?]");
 
     private final String text;
-    private final SourceLocation place;
-    private final ReadContext source;
-    private int at;
+    private final SourceLocation location;
+    private final ReadContext context;
+    private int position;
 
-    private Interpolation(String text, SourceLocation place, ReadContext source) {
+    private Interpolation(String text, SourceLocation location, ReadContext context) {
         this.text = text;
-        this.place = place;
-        this.source = source;
+        this.location = location;
+        this.context = context;
     }
 
-    static String of(String text, SourceLocation place, ReadContext source) {
-        return new Interpolation(text, place, source).read(0, true);
+    static String interpolate(String text, SourceLocation location, ReadContext context) {
+        return new Interpolation(text, location, context).read(0, true);
     }
 
-    static YamlValue of(YamlValue document, ReadContext source) {
-        return document.mapTexts(
-                value -> value.text().contains("$") ? value.as(of(value.text(), value.place(), source)) : value);
+    static YamlValue interpolate(YamlValue document, ReadContext context) {
+        return document.mapScalars(
+                value -> value.text().contains("$") ? value.withContent(interpolate(value.text(), value.location(), context)) : value);
     }
 
     /**
      * Escapes dollar signs, so that interpolating the result yields the original document regardless of the variables.
      */
-    static YamlValue escaped(YamlValue document) {
+    static YamlValue escape(YamlValue document) {
         return document
-                .mapTexts(value -> value.text().contains("$") ? value.as(value.text().replace("$", "$$")) : value);
+                .mapScalars(value -> value.text().contains("$") ? value.withContent(value.text().replace("$", "$$")) : value);
     }
 
     /**
@@ -46,70 +46,70 @@ final class Interpolation {
      * @param used false for an operand whose value is not needed; its variables are then not required to be set
      */
     private String read(int depth, boolean used) {
-        ExpansionBudget.checkDepth(place, depth);
+        ExpansionBudget.checkDepth(location, depth);
         StringBuilder result = new StringBuilder();
         int braces = 0;
-        while (at < text.length() && !(depth > 0 && braces == 0 && text.charAt(at) == '}')) {
-            char character = text.charAt(at++);
+        while (position < text.length() && !(depth > 0 && braces == 0 && text.charAt(position) == '}')) {
+            char character = text.charAt(position++);
             if (character != '$' || skip("$")) {
                 braces += character == '{' ? 1 : character == '}' ? -1 : 0;
                 result.append(character);
             } else {
-                String value = skip("{") ? braced(depth, used) : unbraced(depth);
-                source.budget().spend(place, 0, value.length());
+                String value = skip("{") ? readBraced(depth, used) : readUnbraced(depth);
+                context.budget().charge(location, 0, value.length());
                 result.append(value);
             }
         }
         return result.toString();
     }
 
-    private String unbraced(int depth) {
-        String name = take(NAME);
-        Optional<String> value = source.variable(name);
+    private String readUnbraced(int depth) {
+        String name = consume(NAME);
+        Optional<String> value = context.variable(name);
         // Docker uses defaults verbatim, and they may contain password hashes.
         if (name.isEmpty() || (value.isEmpty() && depth > 0)) {
             return '$' + name;
         }
         if (value.isEmpty()) {
             // The warning omits the name, because it may be part of a password.
-            source.warnings().add(place,
+            context.warnings().add(location,
                     "the variable after a $ is not set and counts as empty: set it, or write $$ for a dollar sign");
         }
         return value.orElse("");
     }
 
-    private String braced(int depth, boolean used) {
-        String name = take(NAME);
-        String operator = take(OPERATOR);
-        Optional<String> value = source.variable(name).filter(found -> !found.isEmpty() || !operator.startsWith(":"));
-        String other = operator.isEmpty() ? "" : read(depth + 1, used && value.isPresent() == operator.endsWith("+"));
+    private String readBraced(int depth, boolean used) {
+        String name = consume(NAME);
+        String operator = consume(OPERATOR);
+        Optional<String> value = context.variable(name).filter(found -> !found.isEmpty() || !operator.startsWith(":"));
+        String operand = operator.isEmpty() ? "" : read(depth + 1, used && value.isPresent() == operator.endsWith("+"));
         if (name.isEmpty() || !skip("}")) {
-            throw place.fault(
+            throw location.error(
                     "expected ${NAME}, ${NAME:-default}, ${NAME:+other} or ${NAME:?why}: write $$ for a dollar sign");
         }
         if (operator.endsWith("+")) {
-            return value.isPresent() ? other : "";
+            return value.isPresent() ? operand : "";
         }
         if (used && value.isEmpty() && operator.endsWith("?")) {
-            throw place.fault("the variable " + name + " needs a value" + (other.isEmpty() ? "" : " (" + other + ')')
+            throw location.error("the variable " + name + " needs a value" + (operand.isEmpty() ? "" : " (" + operand + ')')
                     + ": set it in the shell or in .env");
         }
         if (used && value.isEmpty() && operator.isEmpty()) {
-            source.warnings().add(place, "the variable " + name + " is not set and counts as empty");
+            context.warnings().add(location, "the variable " + name + " is not set and counts as empty");
         }
-        return value.orElse(other);
+        return value.orElse(operand);
     }
 
-    private boolean skip(String sign) {
-        boolean found = text.startsWith(sign, at);
-        at += found ? sign.length() : 0;
+    private boolean skip(String token) {
+        boolean found = text.startsWith(token, position);
+        position += found ? token.length() : 0;
         return found;
     }
 
-    private String take(Pattern pattern) {
-        Matcher matcher = pattern.matcher(text).region(at, text.length());
+    private String consume(Pattern pattern) {
+        Matcher matcher = pattern.matcher(text).region(position, text.length());
         String found = matcher.lookingAt() ? matcher.group() : "";
-        at += found.length();
+        position += found.length();
         return found;
     }
 }

@@ -24,9 +24,9 @@ final class IsolationWarnings {
      * because no protection is missing.
      */
     static String reason(String key, YamlValue value) {
-        String text = value.isText() ? value.text() : "";
+        String text = value.isScalar() ? value.text() : "";
         String missing = switch (key) {
-            case "security_opt" -> (value.isList() ? value.parts() : List.of(value)).stream().filter(YamlValue::isText)
+            case "security_opt" -> (value.isList() ? value.children() : List.of(value)).stream().filter(YamlValue::isScalar)
                     .map(option -> securityOption(option.text())).filter(protection -> !protection.isEmpty())
                     .distinct().collect(Collectors.joining(" and without "));
             case "userns_mode" -> text.equals("host") ? "" : "a user namespace of its own";
@@ -59,7 +59,7 @@ final class IsolationWarnings {
     static String networkMode(String mode) {
         return mode.startsWith("service:") || mode.startsWith("container:")
                 ? "the container gets a network of its own, so its traffic is not confined to that of "
-                        + InputQuoting.quoted(mode.substring(mode.indexOf(':') + 1)) + ", nor to a VPN there"
+                        + InputQuoting.quote(mode.substring(mode.indexOf(':') + 1)) + ", nor to a VPN there"
                 : "only host and none have one";
     }
 

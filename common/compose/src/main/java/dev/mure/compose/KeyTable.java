@@ -22,13 +22,13 @@ import java.util.stream.Stream;
  */
 final class KeyTable implements ValueSyntax {
     /** The error for an unknown key with no close match lists the valid keys if there are at most this many. */
-    private static final int FEW = 12;
+    private static final int MAX_LISTED_KEYS = 12;
 
     private final Descriptor type;
-    private final Map<String, ValueSyntax> forms = new LinkedHashMap<>();
+    private final Map<String, ValueSyntax> syntaxes = new LinkedHashMap<>();
     private final Map<String, List<FieldDescriptor>> paths = new LinkedHashMap<>();
-    private final Set<String> synonyms = new HashSet<>();
-    private final Map<String, Function<YamlValue, String>> idle = new HashMap<>();
+    private final Set<String> aliases = new HashSet<>();
+    private final Map<String, Function<YamlValue, String>> ignoreReasons = new HashMap<>();
 
     KeyTable(Descriptor type) {
         this.type = type;
@@ -40,8 +40,8 @@ final class KeyTable implements ValueSyntax {
     }
 
     /** Adds a key that is interpreted by custom code. */
-    KeyTable key(String key, ValueSyntax form) {
-        forms.put(key, form);
+    KeyTable key(String key, ValueSyntax syntax) {
+        syntaxes.put(key, syntax);
         return this;
     }
 
@@ -52,61 +52,61 @@ final class KeyTable implements ValueSyntax {
     }
 
     KeyTable field(String key, String path) {
-        return field(key, path, CommonSyntaxes.of(path(path).getLast()));
+        return field(key, path, CommonSyntaxes.of(resolvePath(path).getLast()));
     }
 
     /**
      * Adds a key for the field at the path. If the syntax is itself a key table, its keys fill the message at the path,
      * or this message if the path is empty.
      */
-    KeyTable field(String key, String path, ValueSyntax form) {
-        paths.put(key, path(path));
-        return key(key, form);
+    KeyTable field(String key, String path, ValueSyntax syntax) {
+        paths.put(key, resolvePath(path));
+        return key(key, syntax);
     }
 
     /** Adds an alternative key for a field, which is read but never written. */
-    KeyTable synonym(String key, String path) {
-        synonyms.add(key);
+    KeyTable alias(String key, String path) {
+        aliases.add(key);
         return field(key, path);
     }
 
     /** Adds keys that are accepted but ignored with a warning. */
-    KeyTable idle(String why, String... keys) {
-        return idle((_, _) -> why, List.of(keys));
+    KeyTable ignore(String reason, String... keys) {
+        return ignore((_, _) -> reason, List.of(keys));
     }
 
     /** Adds ignored keys whose warning depends on the key and its value. */
-    KeyTable idle(BiFunction<String, YamlValue, String> why, List<String> keys) {
+    KeyTable ignore(BiFunction<String, YamlValue, String> reason, List<String> keys) {
         for (String key : keys) {
-            idle.put(key, value -> why.apply(key, value));
+            ignoreReasons.put(key, value -> reason.apply(key, value));
             key(key, CommonSyntaxes.ANY);
         }
         return this;
     }
 
-    KeyTable extended() {
+    KeyTable withExtension() {
         return key(MureExtension.KEY, CommonSyntaxes.ANY);
     }
 
     @Override
-    public YamlValue read(YamlValue mapping, ReadContext source) {
+    public YamlValue read(YamlValue mapping, ReadContext context) {
         return mapping.mapEntries((key, value) -> {
-            ValueSyntax form = forms.get(key);
-            if (form == null && (!key.startsWith("x-") || key.equals(MureExtension.KEY))) {
-                throw value.fault("unknown key: " + advice(key));
+            ValueSyntax syntax = syntaxes.get(key);
+            if (syntax == null && (!key.startsWith("x-") || key.equals(MureExtension.KEY))) {
+                throw value.error("unknown key: " + suggest(key));
             }
-            return form == null || !value.isGiven() ? value.emptied() : form.read(value, source);
-        }).filter(value -> value.isGiven() || value.merging() != YamlValue.Merging.USUAL);
+            return syntax == null || !value.isPresent() ? value.withNull() : syntax.read(value, context);
+        }).filter(value -> value.isPresent() || value.mergeMode() != YamlValue.MergeMode.DEFAULT);
     }
 
     @Override
     public YamlValue merge(YamlValue earlier, YamlValue later) {
-        return CommonSyntaxes.mergeEntries(earlier, later, key -> forms.getOrDefault(key, CommonSyntaxes.ANY));
+        return CommonSyntaxes.mergeEntries(earlier, later, key -> syntaxes.getOrDefault(key, CommonSyntaxes.ANY));
     }
 
     /** Sets the fields for the keys present in the long form, and warns about ignored keys. */
     <B extends Message.Builder> B fill(YamlValue mapping, B message, WarningCollector warnings) {
-        warn(mapping, warnings);
+        warnAboutIgnored(mapping, warnings);
         ErrorCollector errors = new ErrorCollector();
         paths.forEach((key, path) -> {
             if (mapping.has(key)) {
@@ -123,7 +123,7 @@ final class KeyTable implements ValueSyntax {
         paths.forEach((key, path) -> {
             List<String> names = path.stream().map(FieldDescriptor::getName).toList();
             if (mapping.has(key) && names.equals(field.subList(0, Math.min(names.size(), field.size())))) {
-                sources.addAll(forms.get(key) instanceof KeyTable keys && names.size() < field.size()
+                sources.addAll(syntaxes.get(key) instanceof KeyTable keys && names.size() < field.size()
                         ? keys.sourcesOf(mapping.get(key), field.subList(names.size(), field.size()))
                         : List.of(mapping.get(key)));
             }
@@ -132,86 +132,86 @@ final class KeyTable implements ValueSyntax {
     }
 
     /** Warns about ignored keys, except those set to {@code false}, which request nothing. */
-    void warn(YamlValue mapping, WarningCollector warnings) {
+    void warnAboutIgnored(YamlValue mapping, WarningCollector warnings) {
         mapping.entries().forEach((key, value) -> {
-            Function<YamlValue, String> why = idle.get(key);
-            if (why != null && !(value.isText() && value.text().equals("false"))) {
-                warnings.noEffect(value, why.apply(value));
+            Function<YamlValue, String> reason = ignoreReasons.get(key);
+            if (reason != null && !(value.isScalar() && value.text().equals("false"))) {
+                warnings.addNoEffect(value, reason.apply(value));
             }
         });
     }
 
     private void set(String key, YamlValue value, List<FieldDescriptor> path, Message.Builder message, WarningCollector warnings) {
-        if (forms.get(key) instanceof KeyTable keys && path.isEmpty()) {
+        if (syntaxes.get(key) instanceof KeyTable keys && path.isEmpty()) {
             keys.fill(value, message, warnings);
             return;
         }
         FieldDescriptor field = path.getFirst();
-        if (FieldValues.hasFields(field) && !field.isRepeated()) {
+        if (FieldValues.isNestedMessage(field) && !field.isRepeated()) {
             set(key, value, path.subList(1, path.size()), message.getFieldBuilder(field), warnings);
             return;
         }
-        Object read = FieldValues.read(value, field, message);
-        if (synonyms.contains(key) && message.hasField(field) && !message.getField(field).equals(read)) {
-            throw value.fault("differs from what deploy says: keep one of the two");
+        Object fieldValue = FieldValues.read(value, field, message);
+        if (aliases.contains(key) && message.hasField(field) && !message.getField(field).equals(fieldValue)) {
+            throw value.error("differs from what deploy says: keep one of the two");
         }
-        message.setField(field, read);
+        message.setField(field, fieldValue);
     }
 
     /** Returns a mapping with the keys for the fields that are set in the message. */
     YamlValue write(Message message) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
-        paths.forEach((key, path) -> held(message, path).ifPresent(held -> entries.put(key,
-                write(key, held, path))));
-        entries.keySet().removeAll(synonyms);
-        return YamlValue.of(entries).filter(value -> value.isText() || !value.parts().isEmpty());
+        paths.forEach((key, path) -> valueAt(message, path).ifPresent(fieldValue -> entries.put(key,
+                write(key, fieldValue, path))));
+        entries.keySet().removeAll(aliases);
+        return YamlValue.of(entries).filter(value -> value.isScalar() || !value.children().isEmpty());
     }
 
-    private YamlValue write(String key, Object held, List<FieldDescriptor> path) {
-        ValueSyntax form = forms.get(key);
-        if (form instanceof KeyTable keys) {
-            return keys.write((Message) held);
+    private YamlValue write(String key, Object fieldValue, List<FieldDescriptor> path) {
+        ValueSyntax syntax = syntaxes.get(key);
+        if (syntax instanceof KeyTable keys) {
+            return keys.write((Message) fieldValue);
         }
-        YamlValue value = FieldValues.write(held, path.getLast());
+        YamlValue value = FieldValues.write(fieldValue, path.getLast());
         // A string list cannot represent an empty string, because the reader skips empty entries.
-        return CommonSyntaxes.TEXTS.equals(form) && value.texts().contains("") ? YamlValue.NOTHING : value;
+        return CommonSyntaxes.STRING_LIST.equals(syntax) && value.strings().contains("") ? YamlValue.NULL : value;
     }
 
     /** Returns the mapping with its keys in the order of this table. */
-    YamlValue ordered(YamlValue mapping) {
+    YamlValue sortKeys(YamlValue mapping) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
-        forms.forEach((key, form) -> {
+        syntaxes.forEach((key, syntax) -> {
             if (mapping.has(key)) {
-                entries.put(key, form instanceof KeyTable keys ? keys.ordered(mapping.get(key)) : mapping.get(key));
+                entries.put(key, syntax instanceof KeyTable keys ? keys.sortKeys(mapping.get(key)) : mapping.get(key));
             }
         });
-        return mapping.as(entries);
+        return mapping.withContent(entries);
     }
 
-    private static Optional<Object> held(Message message, List<FieldDescriptor> path) {
-        Optional<Object> held = Optional.of(message);
+    private static Optional<Object> valueAt(Message message, List<FieldDescriptor> path) {
+        Optional<Object> fieldValue = Optional.of(message);
         for (FieldDescriptor field : path) {
-            held = held.map(Message.class::cast).filter(part -> field.isRepeated() || part.hasField(field))
-                    .map(part -> part.getField(field));
+            fieldValue = fieldValue.map(Message.class::cast).filter(current -> field.isRepeated() || current.hasField(field))
+                    .map(current -> current.getField(field));
         }
-        return held;
+        return fieldValue;
     }
 
-    private String advice(String key) {
-        return home(key).map(home -> "it belongs under " + home).orElseGet(() -> InputQuoting.advice(key, forms.keySet(),
-                forms.size() <= FEW
-                        ? "use one of " + String.join(", ", forms.keySet())
+    private String suggest(String key) {
+        return findParentKey(key).map(parentKey -> "it belongs under " + parentKey).orElseGet(() -> InputQuoting.suggest(key, syntaxes.keySet(),
+                syntaxes.size() <= MAX_LISTED_KEYS
+                        ? "use one of " + String.join(", ", syntaxes.keySet())
                         : "check its spelling and indentation"));
     }
 
     /** Returns the nested keys under which the key would be valid, in case it is not indented far enough. */
-    private Optional<String> home(String key) {
-        return forms.entrySet().stream()
-                .filter(entry -> entry.getValue() instanceof KeyTable keys && keys.forms.containsKey(key))
-                .map(Map.Entry::getKey).reduce((some, other) -> some + " or " + other);
+    private Optional<String> findParentKey(String key) {
+        return syntaxes.entrySet().stream()
+                .filter(entry -> entry.getValue() instanceof KeyTable keys && keys.syntaxes.containsKey(key))
+                .map(Map.Entry::getKey).reduce((first, second) -> first + " or " + second);
     }
 
-    private List<FieldDescriptor> path(String names) {
+    private List<FieldDescriptor> resolvePath(String names) {
         List<FieldDescriptor> path = new ArrayList<>();
         for (String name : names.isEmpty() ? new String[0] : names.split("\\.")) {
             Descriptor parent = path.isEmpty() ? type : path.getLast().getMessageType();

@@ -34,7 +34,7 @@ final class MinimalSpec {
                 .sorted(Comparator.comparing(NetworkAttachment::getTarget)).toList());
         sorted.getTaskBuilder().getContainerBuilder()
                 .clearMounts().addAllMounts(container.getMountsList().stream()
-                        .map(mount -> (Mount) without(mount, Mount.getDefaultInstance())).toList())
+                        .map(mount -> (Mount) withoutDefaults(mount, Mount.getDefaultInstance())).toList())
                 .clearSecrets().addAllSecrets(container.getSecretsList().stream()
                         .map(secret -> secret.toBuilder().clearSecretId().clearTemplateDriver().build())
                         .sorted(Comparator.comparing(SecretReference::getSecretName)
@@ -45,7 +45,7 @@ final class MinimalSpec {
                         .sorted(Comparator.comparing(ConfigReference::getConfigName)
                                 .thenComparing(config -> config.getFile().getName()))
                         .toList());
-        return (ServiceSpec) without(sorted.build(), defaults(spec));
+        return (ServiceSpec) withoutDefaults(sorted.build(), defaults(spec));
     }
 
     /** Returns the defaults for a spec; some of them depend on its other fields. */
@@ -88,20 +88,20 @@ final class MinimalSpec {
      * Clears the fields that equal their defaults. A nested message that becomes empty is cleared too, unless it
      * selects a oneof case.
      */
-    private static Message without(Message message, Message defaults) {
-        Message.Builder rest = message.toBuilder();
-        message.getAllFields().forEach((field, held) -> {
-            if (held instanceof Message part && FieldValues.hasFields(field)) {
-                Message left = without(part, (Message) defaults.getField(field));
-                rest.setField(field, left);
-                if (left.getAllFields().isEmpty() && field.getRealContainingOneof() == null) {
-                    rest.clearField(field);
+    private static Message withoutDefaults(Message message, Message defaults) {
+        Message.Builder builder = message.toBuilder();
+        message.getAllFields().forEach((field, value) -> {
+            if (value instanceof Message nested && FieldValues.isNestedMessage(field)) {
+                Message reduced = withoutDefaults(nested, (Message) defaults.getField(field));
+                builder.setField(field, reduced);
+                if (reduced.getAllFields().isEmpty() && field.getRealContainingOneof() == null) {
+                    builder.clearField(field);
                 }
-            } else if (!field.isRepeated() && defaults.hasField(field) && held.equals(defaults.getField(field))) {
-                rest.clearField(field);
+            } else if (!field.isRepeated() && defaults.hasField(field) && value.equals(defaults.getField(field))) {
+                builder.clearField(field);
             }
         });
-        return rest.build();
+        return builder.build();
     }
 
     private static Duration atLeast(int seconds, Duration duration) {

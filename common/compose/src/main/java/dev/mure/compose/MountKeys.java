@@ -13,7 +13,7 @@ import java.util.Set;
 
 /** Reads a service's {@code volumes}, {@code tmpfs} and {@code shm_size} keys, and the top-level {@code volumes}. */
 final class MountKeys {
-    static final KeyTable DECLARATION = StackNamespace.declaration(VolumeOptions.getDescriptor())
+    static final KeyTable DECLARATION = StackNamespace.declarationKeys(VolumeOptions.getDescriptor())
             .field("driver", "driver_config.name")
             .field("driver_opts", "driver_config.options");
     static final KeyTable KEYS = new KeyTable(Mount.getDescriptor())
@@ -21,18 +21,18 @@ final class MountKeys {
             .field("bind", "bind_options", new KeyTable(BindOptions.getDescriptor())
                     .fields("propagation")
                     .field("create_host_path", "create_mountpoint")
-                    .key("recursive", CommonSyntaxes.word("enabled", "disabled", "writable", "readonly"))
-                    .idle("label the directory on the nodes", "selinux"))
+                    .key("recursive", CommonSyntaxes.oneOf("enabled", "disabled", "writable", "readonly"))
+                    .ignore("label the directory on the nodes", "selinux"))
             .field("volume", "volume_options", new KeyTable(VolumeOptions.getDescriptor())
                     .field("nocopy", "no_copy")
                     .fields("subpath")
-                    .idle("give them where the volume is declared", "labels"))
+                    .ignore("give them where the volume is declared", "labels"))
             .field("tmpfs", "tmpfs_options", new KeyTable(TmpfsOptions.getDescriptor())
-                    .field("size", "size_bytes", CommonSyntaxes.scalar(size -> size.asBare(Scalars.size(size))))
+                    .field("size", "size_bytes", CommonSyntaxes.scalar(size -> size.withUnquoted(Scalars.size(size))))
                     .fields("mode"))
-            .key("consistency", CommonSyntaxes.TEXT)
-            .extended();
-    static final ValueSyntax FORM = CommonSyntaxes.list(KEYS.after(MountKeys::longForm), mount -> List.of(target(mount)));
+            .key("consistency", CommonSyntaxes.STRING)
+            .withExtension();
+    static final ValueSyntax SYNTAX = CommonSyntaxes.list(KEYS.withPreprocessor(MountKeys::toLongForm), mount -> List.of(target(mount)));
 
     private static final String EXPECTED = "VOLUME:/target, ./folder:/target or /target, perhaps with :ro at the end";
 
@@ -42,36 +42,36 @@ final class MountKeys {
      * Sorts mounts by target, as Docker does for a service defined in two files. A different order would be a different
      * task spec.
      */
-    static YamlValue sorted(YamlValue mounts) {
-        return mounts.as(mounts.items().stream().sorted(Comparator.comparing(MountKeys::target)).toList());
+    static YamlValue sortByTarget(YamlValue mounts) {
+        return mounts.withContent(mounts.items().stream().sorted(Comparator.comparing(MountKeys::target)).toList());
     }
 
     private static String target(YamlValue mount) {
-        return mount.orUnder("target").get("target").text();
+        return mount.toMapping("target").get("target").text();
     }
 
-    private static YamlValue longForm(YamlValue written, ReadContext source) {
-        YamlValue mount = written.isMapping() ? written : fromShortForm(written, source.warnings());
+    private static YamlValue toLongForm(YamlValue raw, ReadContext context) {
+        YamlValue mount = raw.isMapping() ? raw : fromShortForm(raw, context.warnings());
         if (!mount.has("type")) {
             mount = mount.with("type", mount.get("source").text().matches("(?s)[./~].*") ? "bind" : "volume");
         }
         return mount.get("type").text().equalsIgnoreCase("bind")
-                ? mount.with("source", CommonSyntaxes.PATH.read(mount.required("source"), source))
+                ? mount.with("source", CommonSyntaxes.PATH.read(mount.getRequired("source"), context))
                 : mount;
     }
 
     private static YamlValue fromShortForm(YamlValue text, WarningCollector warnings) {
         if (text.text().matches("[A-Za-z]:(\\\\|/[^:]*:/).*")) {
-            throw text.invalid("a path on the nodes, which have no drive letters");
+            throw text.invalidValue("a path on the nodes, which have no drive letters");
         }
         List<String> parts = List.of(text.text().split(":", 4));
         if (parts.size() > 3 || parts.contains("")) {
-            throw text.invalid(EXPECTED);
+            throw text.invalidValue(EXPECTED);
         }
         if (parts.size() == 1) {
-            return text.orUnder("target");
+            return text.toMapping("target");
         }
-        YamlValue mount = text.as(parts.getFirst()).orUnder("source").with("target", text.as(parts.get(1)));
+        YamlValue mount = text.withContent(parts.getFirst()).toMapping("source").with("target", text.withContent(parts.get(1)));
         for (String option : parts.size() == 3 ? parts.getLast().split(",") : new String[0]) {
             mount = switch (option) {
                 case "ro" -> mount.with("read_only", "true");
@@ -82,11 +82,11 @@ final class MountKeys {
                         mount.with("bind", mount.get("bind").with("propagation", option));
                 case "cached", "delegated", "consistent" -> mount;
                 case "exec", "noexec", "nosuid", "nodev", "noatime" -> {
-                    warnings.add(text.place(),
+                    warnings.add(text.location(),
                             "the option " + option + " has no effect" + IsolationWarnings.mountOption(option));
                     yield mount;
                 }
-                default -> throw text.invalid("ro, rw, nocopy or a propagation such as rslave after the second colon");
+                default -> throw text.invalidValue("ro, rw, nocopy or a propagation such as rslave after the second colon");
             };
         }
         return mount;
@@ -94,34 +94,34 @@ final class MountKeys {
 
     static List<Mount> of(YamlValue service, StackNamespace namespace) {
         List<YamlValue> mounts = new ArrayList<>(service.get("volumes").items());
-        Map<String, YamlValue> memory = new LinkedHashMap<>();
-        YamlValue shared = service.get("shm_size");
-        if (shared.isGiven()) {
-            memory.put("/dev/shm", shared.as("/dev/shm:size=" + shared.text()));
+        Map<String, YamlValue> tmpfsByTarget = new LinkedHashMap<>();
+        YamlValue shmSize = service.get("shm_size");
+        if (shmSize.isPresent()) {
+            tmpfsByTarget.put("/dev/shm", shmSize.withContent("/dev/shm:size=" + shmSize.text()));
         }
-        service.get("tmpfs").items().forEach(text -> memory.put(text.text().split(":", 2)[0], text));
+        service.get("tmpfs").items().forEach(text -> tmpfsByTarget.put(text.text().split(":", 2)[0], text));
         // Files written for Docker often have both, because Docker honors only the mount.
-        mounts.forEach(mount -> memory.remove(target(mount)));
-        memory.values().forEach(text -> mounts.add(tmpfs(text, namespace.warnings())));
+        mounts.forEach(mount -> tmpfsByTarget.remove(target(mount)));
+        tmpfsByTarget.values().forEach(text -> mounts.add(fromTmpfsEntry(text, namespace.warnings())));
         ErrorCollector errors = new ErrorCollector();
-        List<Mount> read =
+        List<Mount> result =
                 mounts.stream().flatMap(mount -> errors.attempt(() -> read(mount, namespace)).stream()).toList();
         errors.throwIfAny();
-        return read;
+        return result;
     }
 
     /** Converts a {@code tmpfs} entry such as {@code /run:size=64m,mode=1777} to a long-form mount. */
-    private static YamlValue tmpfs(YamlValue text, WarningCollector warnings) {
+    private static YamlValue fromTmpfsEntry(YamlValue text, WarningCollector warnings) {
         String[] parts = text.text().split(":", 2);
-        YamlValue mount = text.as(parts[0]).orUnder("target").with("type", "tmpfs");
+        YamlValue mount = text.withContent(parts[0]).toMapping("target").with("type", "tmpfs");
         for (String option : parts.length == 2 ? parts[1].split(",") : new String[0]) {
             String[] pair = option.split("=", 2);
             if (pair.length == 2 && Set.of("size", "mode").contains(pair[0])) {
-                mount = mount.with("tmpfs", mount.get("tmpfs").with(pair[0], text.as(pair[1])));
+                mount = mount.with("tmpfs", mount.get("tmpfs").with(pair[0], text.withContent(pair[1])));
             } else if (option.equals("ro")) {
                 mount = mount.with("read_only", "true");
             } else if (!Set.of("rw", "noexec", "nosuid", "nodev").contains(option)) {
-                warnings.add(text.place(), "of its options only size, mode and ro have an effect");
+                warnings.add(text.location(), "of its options only size, mode and ro have an effect");
             }
         }
         return mount;
@@ -129,7 +129,7 @@ final class MountKeys {
 
     static Mount read(YamlValue value, StackNamespace namespace) {
         Mount.Builder mount = KEYS.fill(value, Mount.newBuilder(), namespace.warnings());
-        value.required("target");
+        value.getRequired("target");
         switch (value.get("bind").get("recursive").text()) {
             case "disabled" -> mount.getBindOptionsBuilder().setNonRecursive(true);
             case "writable" -> mount.getBindOptionsBuilder().setReadOnlyNonRecursive(true);
@@ -142,12 +142,12 @@ final class MountKeys {
         }
         if (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty()) {
             if (mount.getSource().contains("/")) {
-                throw value.get("source").invalid("the name of a volume, or a path that begins with ./ or /");
+                throw value.get("source").invalidValue("the name of a volume, or a path that begins with ./ or /");
             }
-            YamlValue volume = namespace.declared("volumes", value.get("source"));
-            mount.setSource(namespace.name(mount.getSource(), volume));
+            YamlValue volume = namespace.lookUp("volumes", value.get("source"));
+            mount.setSource(namespace.fullName(mount.getSource(), volume));
             if (!StackNamespace.isExternal(volume)) {
-                DECLARATION.fill(namespace.labelled(volume), mount.getVolumeOptionsBuilder(), namespace.warnings());
+                DECLARATION.fill(namespace.withStackLabel(volume), mount.getVolumeOptionsBuilder(), namespace.warnings());
             }
         }
         return MureExtension.apply(value.get(MureExtension.KEY), mount).build();

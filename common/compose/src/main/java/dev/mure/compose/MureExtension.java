@@ -24,14 +24,14 @@ final class MureExtension {
             FieldDescriptor field = type.findFieldByName(name);
             if (field == null) {
                 List<String> names = type.getFields().stream().map(FieldDescriptor::getName).toList();
-                throw value.fault("unknown key: " + InputQuoting.advice(name, names,
+                throw value.error("unknown key: " + InputQuoting.suggest(name, names,
                         names.isEmpty() ? "leave it out" : "use one of " + String.join(", ", names)));
-            } else if (!value.isGiven()) {
+            } else if (!value.isPresent()) {
                 message.clearField(field);
             } else if (SpecDocument.isLabels(field)) {
                 YamlValue merged = CommonSyntaxes.ANY.merge(FieldValues.write(message.getField(field), field), value);
-                message.setField(field, FieldValues.labels(merged.filter(YamlValue::isGiven)));
-            } else if (FieldValues.hasFields(field) && !field.isRepeated()) {
+                message.setField(field, FieldValues.toLabels(merged.filter(YamlValue::isPresent)));
+            } else if (FieldValues.isNestedMessage(field) && !field.isRepeated()) {
                 message.setField(field, apply(value, ((Message) message.getField(field)).toBuilder()).build());
             } else {
                 message.setField(field, FieldValues.read(value, field, message));
@@ -41,31 +41,31 @@ final class MureExtension {
     }
 
     /** Returns the {@code x-mure} value that turns {@code actual} into {@code desired}; empty if they are equal. */
-    static YamlValue between(Message found, Message wanted) {
+    static YamlValue diff(Message actual, Message desired) {
         Map<String, YamlValue> fields = new LinkedHashMap<>();
-        for (FieldDescriptor field : wanted.getDescriptorForType().getFields()) {
-            Object was = found.getField(field);
-            Object is = wanted.getField(field);
-            if (was.equals(is) && (field.isRepeated() || found.hasField(field) == wanted.hasField(field))) {
+        for (FieldDescriptor field : desired.getDescriptorForType().getFields()) {
+            Object actualValue = actual.getField(field);
+            Object desiredValue = desired.getField(field);
+            if (actualValue.equals(desiredValue) && (field.isRepeated() || actual.hasField(field) == desired.hasField(field))) {
                 continue;
             }
             if (SpecDocument.isLabels(field)) {
-                fields.put(field.getName(), labelsBetween(FieldValues.write(was, field), FieldValues.write(is, field)));
-            } else if (!field.isRepeated() && !wanted.hasField(field)) {
-                fields.put(field.getName(), YamlValue.NOTHING);
-            } else if (!field.isRepeated() && FieldValues.hasFields(field)) {
-                fields.put(field.getName(), between((Message) was, (Message) is));
+                fields.put(field.getName(), diffLabels(FieldValues.write(actualValue, field), FieldValues.write(desiredValue, field)));
+            } else if (!field.isRepeated() && !desired.hasField(field)) {
+                fields.put(field.getName(), YamlValue.NULL);
+            } else if (!field.isRepeated() && FieldValues.isNestedMessage(field)) {
+                fields.put(field.getName(), diff((Message) actualValue, (Message) desiredValue));
             } else {
-                fields.put(field.getName(), FieldValues.write(is, field));
+                fields.put(field.getName(), FieldValues.write(desiredValue, field));
             }
         }
         return YamlValue.of(fields);
     }
 
-    private static YamlValue labelsBetween(YamlValue found, YamlValue wanted) {
-        Map<String, YamlValue> labels = new TreeMap<>(found.mapEntries((_, _) -> YamlValue.NOTHING).entries());
-        labels.putAll(wanted.entries());
-        labels.entrySet().removeIf(label -> label.getValue().equals(found.get(label.getKey())));
+    private static YamlValue diffLabels(YamlValue actual, YamlValue desired) {
+        Map<String, YamlValue> labels = new TreeMap<>(actual.mapEntries((_, _) -> YamlValue.NULL).entries());
+        labels.putAll(desired.entries());
+        labels.entrySet().removeIf(label -> label.getValue().equals(actual.get(label.getKey())));
         return YamlValue.of(labels);
     }
 }

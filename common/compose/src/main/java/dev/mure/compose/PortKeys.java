@@ -17,12 +17,12 @@ final class PortKeys {
             .field("published", "published_port")
             .fields("protocol")
             .field("host_ip", "only_at")
-            .key("mode", CommonSyntaxes.word("ingress", "host"))
-            .key("name", CommonSyntaxes.TEXT)
-            .key("app_protocol", CommonSyntaxes.TEXT)
-            .extended();
-    static final ValueSyntax FORM = CommonSyntaxes.list(KEYS.after(CommonSyntaxes.ANY), PortKeys::identity).after((list, source) -> list
-            .as(list.mapItems(port -> port.as(spread(port, source).toList())).items().stream()
+            .key("mode", CommonSyntaxes.oneOf("ingress", "host"))
+            .key("name", CommonSyntaxes.STRING)
+            .key("app_protocol", CommonSyntaxes.STRING)
+            .withExtension();
+    static final ValueSyntax SYNTAX = CommonSyntaxes.list(KEYS.withPreprocessor(CommonSyntaxes.ANY), PortKeys::mergeKeys).withPreprocessor((list, context) -> list
+            .withContent(list.mapItems(port -> port.withContent(expand(port, context).toList())).items().stream()
                     .flatMap(ports -> ports.items().stream()).toList()));
 
     private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::");
@@ -30,48 +30,48 @@ final class PortKeys {
     private PortKeys() {}
 
     /** Expands an entry to long-form entries with one port each. */
-    private static Stream<YamlValue> spread(YamlValue port, ReadContext source) {
+    private static Stream<YamlValue> expand(YamlValue port, ReadContext context) {
         if (!port.isMapping()) {
-            return source.isOpen(port) || port.text().isEmpty()
+            return context.isUnresolved(port) || port.text().isEmpty()
                     ? Stream.of(port)
-                    : parse(port, source, entry -> longForm(port.emptied(), entry));
+                    : parse(port, context, entry -> toLongForm(port.withNull(), entry));
         }
         // The numbers may be ranges here. Validate the other keys first, because a missing target may just be
         // misspelled.
-        KEYS.read(port.without("target").without("published"), source);
-        YamlValue target = port.required("target");
+        KEYS.read(port.without("target").without("published"), context);
+        YamlValue target = port.getRequired("target");
         YamlValue published = port.get("published");
-        if (source.isOpen(target) || source.isOpen(published)) {
+        if (context.isUnresolved(target) || context.isUnresolved(published)) {
             return Stream.of(port);
         }
-        return parse(port.as(published.text() + ':' + target.text()), source, entry -> numbered(port, entry));
+        return parse(port.withContent(published.text() + ':' + target.text()), context, entry -> withPortNumbers(port, entry));
     }
 
-    private static Stream<YamlValue> parse(YamlValue port, ReadContext source, Function<PortEntry, YamlValue> longForm) {
+    private static Stream<YamlValue> parse(YamlValue port, ReadContext context, Function<PortEntry, YamlValue> converter) {
         List<PortEntry> entries = Scalars.parse(port, text -> PortText.parse(
                 text.replaceFirst("(^|:)0:([^:]*)$", "$1:$2").replace("/TCP", "/tcp").replace("/UDP", "/udp")));
-        return entries.stream().map(longForm).map(source.budget()::spend);
+        return entries.stream().map(converter).map(context.budget()::charge);
     }
 
-    static YamlValue longForm(YamlValue empty, PortEntry entry) {
+    static YamlValue toLongForm(YamlValue empty, PortEntry entry) {
         YamlValue port =
-                numbered(empty, entry).with("protocol", DockerText.of(entry.protocol())).with("mode", entry.mode());
+                withPortNumbers(empty, entry).with("protocol", DockerText.of(entry.protocol())).with("mode", entry.mode());
         port = entry.onlyAt().isEmpty() || ANY_ADDRESS.contains(entry.onlyAt())
                 ? port
                 : port.with("host_ip", entry.onlyAt());
         return entry.clientAddressKept()
-                ? port.with(MureExtension.KEY, empty.with("client_address_kept", empty.asBare(true)))
+                ? port.with(MureExtension.KEY, empty.with("client_address_kept", empty.withUnquoted(true)))
                 : port;
     }
 
-    private static YamlValue numbered(YamlValue port, PortEntry entry) {
-        YamlValue target = port.with("target", port.asBare(entry.target()));
+    private static YamlValue withPortNumbers(YamlValue port, PortEntry entry) {
+        YamlValue target = port.with("target", port.withUnquoted(entry.target()));
         return entry.published() == 0
                 ? target.without("published")
-                : target.with("published", port.asBare(entry.published()));
+                : target.with("published", port.withUnquoted(entry.published()));
     }
 
-    private static List<String> identity(YamlValue port) {
+    private static List<String> mergeKeys(YamlValue port) {
         return List.of(port.get("published").textOr(':' + port.get("target").text()) + '/'
                 + port.get("protocol").textOr("tcp"));
     }
@@ -83,11 +83,11 @@ final class PortKeys {
             port.clearOnlyAt();
         }
         MureExtension.apply(value.get(MureExtension.KEY), port);
-        boolean everywhere = !value.get("mode").text().equals("host");
-        if (!everywhere && (!port.getOnlyAt().isEmpty() || port.getClientAddressKept())) {
-            throw value.fault("host_ip and client_address_kept are not possible with mode: host: leave out the mode");
+        boolean ingress = !value.get("mode").text().equals("host");
+        if (!ingress && (!port.getOnlyAt().isEmpty() || port.getClientAddressKept())) {
+            throw value.error("host_ip and client_address_kept are not possible with mode: host: leave out the mode");
         }
-        return new PortEntry(everywhere, port.getProtocol(), port.getTargetPort(), port.getPublishedPort(),
+        return new PortEntry(ingress, port.getProtocol(), port.getTargetPort(), port.getPublishedPort(),
                 port.getOnlyAt(), port.getClientAddressKept());
     }
 }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 final class ProblemLocator {
     private static final String CONTAINER = "task.container.";
     /** The compose keys of the fields that {@link KeyTable} does not fill by itself. */
-    private static final Map<String, List<String>> KEYS_OF_FIELDS = Map.ofEntries(
+    private static final Map<String, List<String>> KEYS_BY_FIELD = Map.ofEntries(
             Map.entry("depends_on", List.of("depends_on")),
             Map.entry(CONTAINER + "env", List.of("environment")),
             Map.entry(CONTAINER + "mounts", List.of("volumes", "tmpfs", "shm_size")),
@@ -32,7 +32,7 @@ final class ProblemLocator {
             Map.entry("replicated_job.total_completions", List.of("deploy.replicas", "scale")),
             Map.entry("network.subnet", List.of("ipam.config")));
     /** The keys that identify a list entry; the first one present in the entry is used. */
-    private static final List<String> IDENTITIES = List.of("published", "target", "source");
+    private static final List<String> IDENTIFYING_KEYS = List.of("published", "target", "source");
 
     private final YamlValue document;
     /** The declared objects by kind and full name. */
@@ -41,10 +41,10 @@ final class ProblemLocator {
     ProblemLocator(StackNamespace namespace) {
         document = namespace.document();
         for (Kind kind : List.of(Kind.SERVICE, Kind.NETWORK, Kind.SECRET, Kind.CONFIG)) {
-            Map<String, YamlValue> named = new HashMap<>();
-            document.get(kind.name().toLowerCase(Locale.ROOT) + 's').entries().forEach((key, value) -> named
-                    .put(kind == Kind.SERVICE ? namespace.serviceName(key) : namespace.name(key, value), value));
-            objects.put(kind, named);
+            Map<String, YamlValue> byName = new HashMap<>();
+            document.get(kind.name().toLowerCase(Locale.ROOT) + 's').entries().forEach((key, value) -> byName
+                    .put(kind == Kind.SERVICE ? namespace.serviceName(key) : namespace.fullName(key, value), value));
+            objects.put(kind, byName);
         }
     }
 
@@ -52,17 +52,17 @@ final class ProblemLocator {
      * Returns the source location closest to a spec location; {@link SourceLocation#NONE} for an object that no file
      * declares.
      */
-    SourceLocation of(Location location) {
+    SourceLocation locate(Location location) {
         YamlValue object = location.kind() == Kind.STACK
                 ? document
-                : objects.getOrDefault(location.kind(), Map.of()).getOrDefault(location.name(), YamlValue.NOTHING);
+                : objects.getOrDefault(location.kind(), Map.of()).getOrDefault(location.name(), YamlValue.NULL);
         if (location.kind() == Kind.STACK) {
             // The stack name may come from the command line, so it has no source location.
-            return location.field().equals("services") ? object.get("services").place() : SourceLocation.NONE;
+            return location.field().equals("services") ? object.get("services").location() : SourceLocation.NONE;
         }
-        List<YamlValue> keys = location.field().isEmpty() ? List.of() : keys(object, location);
-        return keys.stream().flatMap(key -> entry(key, location.entry()).stream()).findFirst()
-                .or(() -> keys.stream().findFirst()).orElse(object).place();
+        List<YamlValue> keys = location.field().isEmpty() ? List.of() : candidateValues(object, location);
+        return keys.stream().flatMap(key -> findEntry(key, location.entry()).stream()).findFirst()
+                .or(() -> keys.stream().findFirst()).orElse(object).location();
     }
 
     /**
@@ -76,7 +76,7 @@ final class ProblemLocator {
     /**
      * Returns the values that may have set the field. {@code x-mure} comes first, because it overrides the other keys.
      */
-    private static List<YamlValue> keys(YamlValue object, Location location) {
+    private static List<YamlValue> candidateValues(YamlValue object, Location location) {
         String field = location.field();
         KeyTable table = switch (location.kind()) {
             case SERVICE, STACK -> ServiceKeys.KEYS;
@@ -84,45 +84,45 @@ final class ProblemLocator {
             case SECRET, CONFIG -> SecretAndConfigKeys.CONFIG;
         };
         List<YamlValue> keys = new ArrayList<>();
-        below(object, MureExtension.KEY + '.' + field).ifPresent(keys::add);
-        KEYS_OF_FIELDS.getOrDefault(field, List.of()).forEach(path -> below(object, path).ifPresent(keys::add));
+        valueAt(object, MureExtension.KEY + '.' + field).ifPresent(keys::add);
+        KEYS_BY_FIELD.getOrDefault(field, List.of()).forEach(path -> valueAt(object, path).ifPresent(keys::add));
         keys.addAll(table.sourcesOf(object, List.of(field.split("\\."))));
         return keys;
     }
 
-    private static Optional<YamlValue> below(YamlValue mapping, String path) {
+    private static Optional<YamlValue> valueAt(YamlValue mapping, String path) {
         Optional<YamlValue> value = Optional.of(mapping);
         for (String key : path.split("\\.", -1)) {
-            value = value.filter(YamlValue::isMapping).map(parent -> parent.get(key)).filter(YamlValue::isGiven);
+            value = value.filter(YamlValue::isMapping).map(parent -> parent.get(key)).filter(YamlValue::isPresent);
         }
         return value;
     }
 
     /** Finds the list entry with the given id. Among duplicates, the last one is the offending entry. */
-    private static Optional<YamlValue> entry(YamlValue list, String wanted) {
+    private static Optional<YamlValue> findEntry(YamlValue list, String entryId) {
         Stream<YamlValue> matching = list.isMapping()
                 ? list.entries().entrySet().stream()
-                        .filter(entry -> means(entry.getKey(), wanted)
-                                || (!entry.getValue().isText() && identifies(entry.getValue(), wanted)))
+                        .filter(entry -> matchesName(entry.getKey(), entryId)
+                                || (!entry.getValue().isScalar() && matchesEntry(entry.getValue(), entryId)))
                         .map(Map.Entry::getValue)
-                : list.parts().stream().filter(item -> identifies(item, wanted));
-        return wanted.isEmpty() ? Optional.empty() : matching.reduce((_, later) -> later);
+                : list.children().stream().filter(item -> matchesEntry(item, entryId));
+        return entryId.isEmpty() ? Optional.empty() : matching.reduce((_, later) -> later);
     }
 
-    private static boolean identifies(YamlValue item, String wanted) {
-        if (item.isText()) {
-            return means(item.text(), wanted);
+    private static boolean matchesEntry(YamlValue item, String entryId) {
+        if (item.isScalar()) {
+            return matchesName(item.text(), entryId);
         }
-        return IDENTITIES.stream().filter(key -> item.isMapping() && item.has(key)).findFirst()
-                .map(key -> identifies(item.get(key), wanted))
-                .orElseGet(() -> item.parts().stream().anyMatch(part -> identifies(part, wanted)));
+        return IDENTIFYING_KEYS.stream().filter(key -> item.isMapping() && item.has(key)).findFirst()
+                .map(key -> matchesEntry(item.get(key), entryId))
+                .orElseGet(() -> item.children().stream().anyMatch(child -> matchesEntry(child, entryId)));
     }
 
     /**
      * True if the name in the file denotes the name in the spec, which may have a prefix that files omit: the stack
      * name, or {@code CAP_}.
      */
-    private static boolean means(String written, String inSpec) {
-        return ('_' + inSpec).toLowerCase(Locale.ROOT).endsWith('_' + written.toLowerCase(Locale.ROOT));
+    private static boolean matchesName(String inFile, String inSpec) {
+        return ('_' + inSpec).toLowerCase(Locale.ROOT).endsWith('_' + inFile.toLowerCase(Locale.ROOT));
     }
 }

@@ -13,46 +13,46 @@ import java.util.function.Function;
  * @param directory the base directory for relative paths
  * @param interpolates if false, variables are left unresolved
  */
-record ReadContext(Path directory, Function<String, Optional<String>> variables, boolean interpolates, ComposeFileSystem disk,
+record ReadContext(Path directory, Function<String, Optional<String>> variables, boolean interpolates, ComposeFileSystem fileSystem,
         WarningCollector warnings) {
     Optional<String> variable(String name) {
         return variables.apply(name);
     }
 
     ExpansionBudget budget() {
-        return disk.budget();
+        return fileSystem.budget();
     }
 
-    ReadContext in(Path other) {
-        return new ReadContext(other, variables, interpolates, disk, warnings);
+    ReadContext withDirectory(Path newDirectory) {
+        return new ReadContext(newDirectory, variables, interpolates, fileSystem, warnings);
     }
 
-    ReadContext beside(Path file) {
-        return in(Objects.requireNonNullElse(file.getParent(), file));
+    ReadContext withDirectoryOf(Path file) {
+        return withDirectory(Objects.requireNonNullElse(file.getParent(), file));
     }
 
     /** Returns a context with fallback values for variables that are not yet set. */
     ReadContext withDefaults(Map<String, String> defaults) {
         return new ReadContext(directory, name -> variable(name).or(() -> Optional.ofNullable(defaults.get(name))),
-                interpolates, disk, warnings);
+                interpolates, fileSystem, warnings);
     }
 
     /** True if the value contains an unresolved variable, so that it cannot be interpreted yet. */
-    boolean isOpen(YamlValue value) {
-        return !interpolates && value.isText() && value.text().contains("$");
+    boolean isUnresolved(YamlValue value) {
+        return !interpolates && value.isScalar() && value.text().contains("$");
     }
 
     /** Resolves a value to an absolute path. */
-    Path path(YamlValue value) {
+    Path resolvePath(YamlValue value) {
         String path = value.text();
         if (path.equals("~") || path.startsWith("~/")) {
-            path = variable("HOME").orElseThrow(() -> value.fault("HOME is not set: write the path without ~"))
+            path = variable("HOME").orElseThrow(() -> value.error("HOME is not set: write the path without ~"))
                     + path.substring(1);
         }
         try {
             return directory.resolve(path).normalize();
         } catch (InvalidPathException e) {
-            throw value.invalid("a path that this machine's locale can express");
+            throw value.invalidValue("a path that this machine's locale can express");
         }
     }
 }

@@ -16,20 +16,20 @@ final class Scalars {
 
     private Scalars() {}
 
-    static boolean truth(YamlValue value) {
+    static boolean parseBoolean(YamlValue value) {
         return switch (value.text().toLowerCase(Locale.ROOT)) {
             case "true", "yes", "y", "on" -> true;
             case "false", "no", "n", "off", "" -> false;
-            default -> throw value.invalid("true or false");
+            default -> throw value.invalidValue("true or false");
         };
     }
 
-    static int count(YamlValue value) {
+    static int parseUnsignedInt(YamlValue value) {
         return parse(value, "a whole number, 0 or more",
                 Integer::parseUnsignedInt);
     }
 
-    static long number(YamlValue value) {
+    static long parseLong(YamlValue value) {
         return parse(value, "a whole number", Long::parseLong);
     }
 
@@ -45,7 +45,7 @@ final class Scalars {
     }
 
     /** Parses a duration; a number without a unit is in seconds. */
-    static Duration duration(YamlValue value) {
+    static Duration parseDuration(YamlValue value) {
         return parse(value, GoDuration.EXPECTED,
                 text -> DockerText.of(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : text)));
     }
@@ -54,29 +54,29 @@ final class Scalars {
      * Parses file permissions as octal. An unquoted number that is a plausible mode in decimal is parsed as decimal,
      * because Docker reads and prints modes that way.
      */
-    static int mode(YamlValue value) {
+    static int parseFileMode(YamlValue value) {
         return parse(value, "permissions such as 0440", text -> {
-            boolean decimal = value.isBare() && !text.startsWith("0")
+            boolean decimal = value.isUnquoted() && !text.startsWith("0")
                     && (Integer.parseInt(text) <= 0777 || Integer.parseInt(text) == 01777);
             return Integer.parseUnsignedInt(text.replaceFirst("^0o", ""), decimal ? 10 : 8);
         });
     }
 
     /** Returns the choice that the value equals, ignoring case. */
-    static String word(YamlValue value, List<String> words) {
-        return words.stream().filter(value.text()::equalsIgnoreCase).findFirst()
-                .orElseThrow(() -> value.invalid("one of " + String.join(", ", words)));
+    static String parseChoice(YamlValue value, List<String> choices) {
+        return choices.stream().filter(value.text()::equalsIgnoreCase).findFirst()
+                .orElseThrow(() -> value.invalidValue("one of " + String.join(", ", choices)));
     }
 
     /** Parses a value, allowing YAML's digit grouping: {@code 65_536}. */
     static <T> T parse(YamlValue value, String expected, Function<String, T> parser) {
         if (value.text().length() > MAX_LENGTH) {
-            throw value.invalid(expected);
+            throw value.invalidValue(expected);
         }
         try {
             return parser.apply(value.text().strip().replace("_", ""));
         } catch (IllegalArgumentException | ArithmeticException e) {
-            throw value.invalid(expected);
+            throw value.invalidValue(expected);
         }
     }
 
@@ -85,7 +85,7 @@ final class Scalars {
         try {
             return parser.apply(value.text());
         } catch (InvalidTextException e) {
-            throw value.invalid(e.expected());
+            throw value.invalidValue(e.expected());
         }
     }
 }

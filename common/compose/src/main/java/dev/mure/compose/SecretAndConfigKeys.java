@@ -15,35 +15,35 @@ import java.util.stream.Stream;
 final class SecretAndConfigKeys {
     static final String SECRETS = "secrets";
     static final String CONFIGS = "configs";
-    private static final int READABLE = 0444;
+    private static final int DEFAULT_MODE = 0444;
 
-    static final KeyTable SECRET = declaration().key("driver", (value, _) -> noDriver(value)).key("driver_opts",
-            (value, _) -> noDriver(value));
-    static final KeyTable CONFIG = declaration().key("content", CommonSyntaxes.TEXT).extended();
+    static final KeyTable SECRET = declaration().key("driver", (value, _) -> rejectDriver(value)).key("driver_opts",
+            (value, _) -> rejectDriver(value));
+    static final KeyTable CONFIG = declaration().key("content", CommonSyntaxes.STRING).withExtension();
     static final KeyTable KEYS = new KeyTable(FileTarget.getDescriptor())
-            .key("source", CommonSyntaxes.TEXT)
+            .key("source", CommonSyntaxes.STRING)
             .field("target", "name")
             .fields("uid", "gid", "mode")
-            .extended();
-    static final ValueSyntax FORM = CommonSyntaxes.list(KEYS.after(SecretAndConfigKeys::longForm),
+            .withExtension();
+    static final ValueSyntax SYNTAX = CommonSyntaxes.list(KEYS.withPreprocessor(SecretAndConfigKeys::toLongForm),
             file -> List.of("source " + file.get("source").text(), "target " + target(file)));
 
     private SecretAndConfigKeys() {}
 
     private static KeyTable declaration() {
-        return StackNamespace.declaration(StackFile.getDescriptor()).fields("template_driver").key("file", CommonSyntaxes.PATH)
-                .key("environment", CommonSyntaxes.TEXT);
+        return StackNamespace.declarationKeys(StackFile.getDescriptor()).fields("template_driver").key("file", CommonSyntaxes.PATH)
+                .key("environment", CommonSyntaxes.STRING);
     }
 
-    private static YamlValue noDriver(YamlValue value) {
-        throw value.fault("there are no drivers for secrets: use file, environment or external");
+    private static YamlValue rejectDriver(YamlValue value) {
+        throw value.error("there are no drivers for secrets: use file, environment or external");
     }
 
-    private static YamlValue longForm(YamlValue written, ReadContext source) {
-        YamlValue file = written.orUnder("source");
+    private static YamlValue toLongForm(YamlValue raw, ReadContext context) {
+        YamlValue file = raw.toMapping("source");
         YamlValue mode = file.get("mode");
-        if (mode.isBare() && mode.text().matches("4[04][04]|500")) {
-            source.warnings().add(mode.place(), "counts as a decimal number, as with Docker: write 0" + mode.text());
+        if (mode.isUnquoted() && mode.text().matches("4[04][04]|500")) {
+            context.warnings().add(mode.location(), "counts as a decimal number, as with Docker: write 0" + mode.text());
         }
         return file;
     }
@@ -54,26 +54,26 @@ final class SecretAndConfigKeys {
 
     static SecretReference secret(YamlValue value, StackNamespace namespace) {
         return MureExtension.apply(value.get(MureExtension.KEY), SecretReference.newBuilder()
-                .setSecretName(name(SECRETS, value, namespace)).setFile(file(value, namespace))).build();
+                .setSecretName(resolveName(SECRETS, value, namespace)).setFile(fileTarget(value, namespace))).build();
     }
 
     static ConfigReference config(YamlValue value, StackNamespace namespace) {
         return MureExtension.apply(value.get(MureExtension.KEY), ConfigReference.newBuilder()
-                .setConfigName(name(CONFIGS, value, namespace)).setFile(file(value, namespace))).build();
+                .setConfigName(resolveName(CONFIGS, value, namespace)).setFile(fileTarget(value, namespace))).build();
     }
 
-    private static String name(String section, YamlValue value, StackNamespace namespace) {
-        YamlValue key = value.required("source");
-        return namespace.name(key.text(), namespace.declared(section, key));
+    private static String resolveName(String section, YamlValue value, StackNamespace namespace) {
+        YamlValue key = value.getRequired("source");
+        return namespace.fullName(key.text(), namespace.lookUp(section, key));
     }
 
-    private static FileTarget.Builder file(YamlValue value, StackNamespace namespace) {
-        return KEYS.fill(value, FileTarget.newBuilder().setUid("0").setGid("0").setMode(READABLE), namespace.warnings())
+    private static FileTarget.Builder fileTarget(YamlValue value, StackNamespace namespace) {
+        return KEYS.fill(value, FileTarget.newBuilder().setUid("0").setGid("0").setMode(DEFAULT_MODE), namespace.warnings())
                 .setName(target(value));
     }
 
     /** Returns the secrets or configs that the stack owns. */
-    static List<StackFile> own(String section, StackNamespace namespace, Function<YamlValue, ByteString> contents,
+    static List<StackFile> ownedFiles(String section, StackNamespace namespace, Function<YamlValue, ByteString> contentReader,
             ErrorCollector errors) {
         Map<String, StackFile> files = new TreeMap<>();
         namespace.document().get(section).entries().forEach((key, value) -> errors.run(() -> {
@@ -81,33 +81,33 @@ final class SecretAndConfigKeys {
             if (!external
                     && Stream.of("file", "environment", "content", MureExtension.KEY).filter(value::has).count() != 1) {
                 throw value
-                        .fault("needs exactly one of file, environment" + (section.equals(CONFIGS) ? ", content" : "")
+                        .error("needs exactly one of file, environment" + (section.equals(CONFIGS) ? ", content" : "")
                                 + " and external: true");
             }
             if (!external) {
                 StackFile.Builder file =
-                        CONFIG.fill(namespace.labelled(value), StackFile.newBuilder(), namespace.warnings())
-                                .setName(namespace.name(key, value)).setData(contents.apply(value));
+                        CONFIG.fill(namespace.withStackLabel(value), StackFile.newBuilder(), namespace.warnings())
+                                .setName(namespace.fullName(key, value)).setData(contentReader.apply(value));
                 if (files.put(file.getName(), MureExtension.apply(value.get(MureExtension.KEY), file).build()) != null) {
-                    throw value.fault("another one is called " + InputQuoting.quoted(file.getName()) + " too: rename one");
+                    throw value.error("another one is called " + InputQuoting.quote(file.getName()) + " too: rename one");
                 }
             }
         }));
         return List.copyOf(files.values());
     }
 
-    static ByteString content(YamlValue declaration, ReadContext source) {
+    static ByteString readContent(YamlValue declaration, ReadContext context) {
         if (declaration.has("file")) {
-            YamlValue file = declaration.required("file");
-            return source.disk().content(source.path(file), file.place());
+            YamlValue file = declaration.getRequired("file");
+            return context.fileSystem().readBytes(context.resolvePath(file), file.location());
         }
         YamlValue variable = declaration.get("environment");
         // The error omits the name: if the user wrote ${NAME}, interpolation has replaced it with the secret itself.
-        String text = variable.isGiven()
-                ? source.variable(variable.text()).orElseThrow(() -> variable
-                        .fault("no variable of that name is set: set it in the shell or in .env, and name it here without $"))
+        String text = variable.isPresent()
+                ? context.variable(variable.text()).orElseThrow(() -> variable
+                        .error("no variable of that name is set: set it in the shell or in .env, and name it here without $"))
                 : declaration.get("content").text();
-        source.budget().spend(declaration.place(), 1, text.length());
+        context.budget().charge(declaration.location(), 1, text.length());
         return ByteString.copyFromUtf8(text);
     }
 }

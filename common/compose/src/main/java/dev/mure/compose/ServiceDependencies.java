@@ -11,11 +11,11 @@ final class ServiceDependencies {
     private static final String KEY = "depends_on";
     private static final String COMPLETED = "service_completed_successfully";
     private static final KeyTable KEYS = new KeyTable()
-            .key("condition", CommonSyntaxes.word("service_started", "service_healthy", COMPLETED))
-            .key("required", CommonSyntaxes.TRUTH)
-            .idle("a service that is unchanged is not restarted", "restart");
+            .key("condition", CommonSyntaxes.oneOf("service_started", "service_healthy", COMPLETED))
+            .key("required", CommonSyntaxes.BOOLEAN)
+            .ignore("a service that is unchanged is not restarted", "restart");
 
-    static final ValueSyntax FORM = CommonSyntaxes.namedOrListed(KEYS);
+    static final ValueSyntax SYNTAX = CommonSyntaxes.mappingOrKeyList(KEYS);
 
     private ServiceDependencies() {}
 
@@ -23,31 +23,31 @@ final class ServiceDependencies {
      * Returns the services that the profiles enable. Dependencies on inactive services are dropped, and reported as
      * errors unless they are optional.
      */
-    static YamlValue active(YamlValue services, Set<String> profiles, ReadContext source, ErrorCollector errors) {
+    static YamlValue activeServices(YamlValue services, Set<String> profiles, ReadContext context, ErrorCollector errors) {
         YamlValue active = services.filter(service -> service.get("profiles").items().isEmpty() || profiles.contains("*")
-                || !Collections.disjoint(profiles, service.get("profiles").texts()))
+                || !Collections.disjoint(profiles, service.get("profiles").strings()))
                 .mapEntries((_, service) -> service.without("profiles"));
-        if (!source.interpolates()) {
+        if (!context.interpolates()) {
             return active;
         }
-        return active.mapEntries((own, service) -> service.withAny(KEY, service.get(KEY).mapEntries((name, how) -> {
-            KEYS.warn(how, source.warnings());
-            if (!active.has(name) && !how.get("required").text().equals("false")) {
-                errors.add(missing(name, how, services.without(own)));
+        return active.mapEntries((dependent, service) -> service.withUnlessEmpty(KEY, service.get(KEY).mapEntries((name, dependency) -> {
+            KEYS.warnAboutIgnored(dependency, context.warnings());
+            if (!active.has(name) && !dependency.get("required").text().equals("false")) {
+                errors.add(missingDependency(name, dependency, services.without(dependent)));
             }
-            return active.has(name) ? how : how.emptied();
-        }).filter(YamlValue::isGiven)));
+            return active.has(name) ? dependency : dependency.withNull();
+        }).filter(YamlValue::isPresent)));
     }
 
     /**
      * @param services all services except the dependent one
      */
-    private static ComposeException missing(String name, YamlValue how, YamlValue services) {
-        return how.fault(services.has(name)
-                ? InputQuoting.quoted(name) + " is turned off: add --profile "
-                        + services.get(name).get("profiles").texts().getFirst()
-                : "there is no service " + InputQuoting.quoted(name) + ": "
-                        + InputQuoting.advice(name, services.entries().keySet(), "leave it out"));
+    private static ComposeException missingDependency(String name, YamlValue dependency, YamlValue services) {
+        return dependency.error(services.has(name)
+                ? InputQuoting.quote(name) + " is turned off: add --profile "
+                        + services.get(name).get("profiles").strings().getFirst()
+                : "there is no service " + InputQuoting.quote(name) + ": "
+                        + InputQuoting.suggest(name, services.entries().keySet(), "leave it out"));
     }
 
     private static Set<String> names(YamlValue service) {
@@ -55,8 +55,8 @@ final class ServiceDependencies {
     }
 
     /** Returns the services whose completion other services wait for. */
-    static Set<String> awaited(YamlValue services) {
-        return services.parts().stream().flatMap(service -> service.get(KEY).entries().entrySet().stream())
+    static Set<String> awaitedToComplete(YamlValue services) {
+        return services.children().stream().flatMap(service -> service.get(KEY).entries().entrySet().stream())
                 .filter(entry -> entry.getValue().get("condition").text().equals(COMPLETED))
                 .map(Map.Entry::getKey).collect(Collectors.toSet());
     }

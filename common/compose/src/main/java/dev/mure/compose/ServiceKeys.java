@@ -20,48 +20,48 @@ import java.util.List;
  */
 final class ServiceKeys {
     private static final String CONTAINER = "task.container.";
-    private static final String GPUS = "reserve GPUs with generic_resources";
+    private static final String GPU_ADVICE = "reserve GPUs with generic_resources";
 
     private static final KeyTable UPDATE = new KeyTable(UpdateConfig.getDescriptor())
             .fields("parallelism", "delay", "order", "failure_action", "monitor", "max_failure_ratio");
     private static final KeyTable DEPLOY = new KeyTable(ServiceSpec.getDescriptor())
-            .key("mode", CommonSyntaxes.word("replicated", "global", "replicated-job", "global-job"))
+            .key("mode", CommonSyntaxes.oneOf("replicated", "global", "replicated-job", "global-job"))
             .field("replicas", "replicated.replicas")
             .field("endpoint_mode", "endpoint.mode")
             .fields("labels")
             .field("placement", "task.placement", new KeyTable(Placement.getDescriptor())
                     .fields("constraints")
-                    .key("preferences", CommonSyntaxes.list(new KeyTable().key("spread", CommonSyntaxes.TEXT)))
+                    .key("preferences", CommonSyntaxes.list(new KeyTable().key("spread", CommonSyntaxes.STRING)))
                     .field("max_replicas_per_node", "max_replicas"))
             .field("resources", "task.resources", new KeyTable(Resources.getDescriptor())
-                    .field("limits", "limits", amounts().fields("pids"))
-                    .field("reservations", "reservations", amounts()
+                    .field("limits", "limits", resourceAmounts().fields("pids"))
+                    .field("reservations", "reservations", resourceAmounts()
                             .field("generic_resources", "generic_resources", CommonSyntaxes.list(CommonSyntaxes.ANY))
-                            .idle(GPUS, "devices")))
+                            .ignore(GPU_ADVICE, "devices")))
             .field("restart_policy", "task.restart", new KeyTable(RestartPolicy.getDescriptor())
                     .fields("condition", "delay", "max_attempts", "window"))
             .field("update_config", "update", UPDATE)
             .field("rollback_config", "rollback", UPDATE);
     private static final KeyTable ULIMIT = new KeyTable(Ulimit.getDescriptor()).fields("soft", "hard");
 
-    static final KeyTable EXTENDS = new KeyTable().key("service", CommonSyntaxes.TEXT).key("file", CommonSyntaxes.TEXT);
+    static final KeyTable EXTENDS = new KeyTable().key("service", CommonSyntaxes.STRING).key("file", CommonSyntaxes.STRING);
     static final KeyTable KEYS = new KeyTable(ServiceSpec.getDescriptor())
             .field("image", CONTAINER + "image")
             .key("extends", CommonSyntaxes.ANY)
-            .key("profiles", CommonSyntaxes.TEXTS)
-            .field("entrypoint", CONTAINER + "command", ServiceKeys::words)
-            .field("command", CONTAINER + "args", ServiceKeys::words)
-            .key("depends_on", ServiceDependencies.FORM)
-            .key("environment", CommonSyntaxes.PAIRS)
-            .key("env_file", EnvironmentKeys.FILES)
-            .key("ports", PortKeys.FORM)
-            .key("networks", NetworkKeys.FORM)
-            .key("network_mode", CommonSyntaxes.TEXT)
-            .key("volumes", MountKeys.FORM)
-            .key("tmpfs", CommonSyntaxes.TEXTS)
+            .key("profiles", CommonSyntaxes.STRING_LIST)
+            .field("entrypoint", CONTAINER + "command", ServiceKeys::readCommand)
+            .field("command", CONTAINER + "args", ServiceKeys::readCommand)
+            .key("depends_on", ServiceDependencies.SYNTAX)
+            .key("environment", CommonSyntaxes.KEY_VALUES)
+            .key("env_file", EnvironmentKeys.SYNTAX)
+            .key("ports", PortKeys.SYNTAX)
+            .key("networks", NetworkKeys.SYNTAX)
+            .key("network_mode", CommonSyntaxes.STRING)
+            .key("volumes", MountKeys.SYNTAX)
+            .key("tmpfs", CommonSyntaxes.STRING_LIST)
             .key("shm_size", CommonSyntaxes.SIZE)
-            .key("secrets", SecretAndConfigKeys.FORM)
-            .key("configs", SecretAndConfigKeys.FORM)
+            .key("secrets", SecretAndConfigKeys.SYNTAX)
+            .key("configs", SecretAndConfigKeys.SYNTAX)
             .field("labels", CONTAINER + "labels")
             .key("label_file", CommonSyntaxes.list(CommonSyntaxes.PATH))
             .field("hostname", CONTAINER + "hostname")
@@ -74,10 +74,10 @@ final class ServiceKeys {
             .field("stop_signal", CONTAINER + "stop_signal")
             .field("stop_grace_period", CONTAINER + "stop_grace_period")
             .field("healthcheck", CONTAINER + "health", new KeyTable(HealthConfig.getDescriptor())
-                    .field("test", "test", ServiceKeys::test)
+                    .field("test", "test", ServiceKeys::readHealthTest)
                     .fields("interval", "timeout", "retries", "start_period", "start_interval")
-                    .key("disable", CommonSyntaxes.TRUTH))
-            .key("extra_hosts", CommonSyntaxes.TEXTS.after((hosts, source) -> hosts.isMapping() ? listed(hosts, source) : hosts))
+                    .key("disable", CommonSyntaxes.BOOLEAN))
+            .key("extra_hosts", CommonSyntaxes.STRING_LIST.withPreprocessor((hosts, context) -> hosts.isMapping() ? hostsToList(hosts, context) : hosts))
             .field("dns", CONTAINER + "dns.nameservers")
             .field("dns_search", CONTAINER + "dns.search")
             .field("dns_opt", CONTAINER + "dns.options")
@@ -85,42 +85,42 @@ final class ServiceKeys {
             .field("cap_drop", CONTAINER + "capability_drop")
             .field("sysctls", CONTAINER + "sysctls")
             .key("ulimits",
-                    CommonSyntaxes.named(ULIMIT
-                            .after((limit, _) -> limit.isText() ? limit.orUnder("soft").with("hard", limit) : limit)))
+                    CommonSyntaxes.mappingOf(ULIMIT
+                            .withPreprocessor((limit, _) -> limit.isScalar() ? limit.toMapping("soft").with("hard", limit) : limit)))
             .field("oom_score_adj", CONTAINER + "oom_score_adj")
             .field("logging", "task.log_driver",
                     new KeyTable(LogDriver.getDescriptor()).field("driver", "name").fields("options"))
-            .key("restart", CommonSyntaxes.TEXT)
+            .key("restart", CommonSyntaxes.STRING)
             .field("deploy", "", DEPLOY)
-            .synonym("scale", "replicated.replicas")
-            .synonym("cpus", "task.resources.limits.nano_cpus")
-            .synonym("mem_limit", "task.resources.limits.memory_bytes")
-            .synonym("pids_limit", "task.resources.limits.pids")
-            .synonym("mem_reservation", "task.resources.reservations.memory_bytes")
+            .alias("scale", "replicated.replicas")
+            .alias("cpus", "task.resources.limits.nano_cpus")
+            .alias("mem_limit", "task.resources.limits.memory_bytes")
+            .alias("pids_limit", "task.resources.limits.pids")
+            .alias("mem_reservation", "task.resources.reservations.memory_bytes")
             .key("memswap_limit", CommonSyntaxes.SIZE)
             .field("mem_swappiness", "task.resources.memory_swappiness")
-            .idle("build and push the image first", "build")
-            .idle("tasks are called after their service", "container_name")
-            .idle("services in one network reach each other by name, on all ports", "expose", "links", "external_links")
-            .idle("name what it needs with cap_add", "privileged")
-            .idle("mount the volumes by their names", "volumes_from")
-            .idle("each node pulls the image for its own platform when it needs it", "platform", "pull_policy",
+            .ignore("build and push the image first", "build")
+            .ignore("tasks are called after their service", "container_name")
+            .ignore("services in one network reach each other by name, on all ports", "expose", "links", "external_links")
+            .ignore("name what it needs with cap_add", "privileged")
+            .ignore("mount the volumes by their names", "volumes_from")
+            .ignore("each node pulls the image for its own platform when it needs it", "platform", "pull_policy",
                     "pull_refresh_after")
-            .idle("set a limit with cpus", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_rt_period",
+            .ignore("set a limit with cpus", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_rt_period",
                     "cpu_rt_runtime", "cpu_shares", "cpuset")
-            .idle(GPUS, "gpus")
-            .idle("it is for containers of Windows", "credential_spec", "isolation")
-            .idle("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
+            .ignore(GPU_ADVICE, "gpus")
+            .ignore("it is for containers of Windows", "credential_spec", "isolation")
+            .ignore("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
                     "provider", "use_api_socket")
-            .idle(IsolationWarnings::reason, IsolationWarnings.keys())
-            .idle(IsolationWarnings.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "devices", "domainname",
+            .ignore(IsolationWarnings::reason, IsolationWarnings.keys())
+            .ignore(IsolationWarnings.NO_SUCH_SETTING, "annotations", "device_cgroup_rules", "devices", "domainname",
                     "mac_address", "oom_kill_disable", "pid", "stdin_open", "uts", "volume_driver")
-            .extended();
-    static final ValueSyntax FORM = KEYS.merged(ServiceKeys::merge);
+            .withExtension();
+    static final ValueSyntax SYNTAX = KEYS.withMerge(ServiceKeys::merge);
 
     private ServiceKeys() {}
 
-    private static KeyTable amounts() {
+    private static KeyTable resourceAmounts() {
         return new KeyTable(ResourceAmounts.getDescriptor()).field("cpus", "nano_cpus").field("memory", "memory_bytes");
     }
 
@@ -130,33 +130,33 @@ final class ServiceKeys {
         boolean sameDriver = driver.isEmpty() || later.get("logging").get("driver").textOr(driver).equals(driver);
         YamlValue merged = KEYS.merge(sameDriver ? earlier : earlier.without("logging"), later);
         return earlier.has("volumes") && merged.has("volumes")
-                ? merged.with("volumes", MountKeys.sorted(merged.get("volumes")))
+                ? merged.with("volumes", MountKeys.sortByTarget(merged.get("volumes")))
                 : merged;
     }
 
-    private static YamlValue words(YamlValue command, ReadContext source) {
-        if (!command.isText()) {
-            return command.mapItems(word -> CommonSyntaxes.TEXT.read(word, source));
+    private static YamlValue readCommand(YamlValue command, ReadContext context) {
+        if (!command.isScalar()) {
+            return command.mapItems(argument -> CommonSyntaxes.STRING.read(argument, context));
         }
         try {
-            return source.isOpen(command)
+            return context.isUnresolved(command)
                     ? command
-                    : command.as(ShellWords.splitAsInComposeFiles(command.text()).stream().map(command::as)
-                            .map(source.budget()::spend).toList());
+                    : command.withContent(ShellWords.splitComposeCommand(command.text()).stream().map(command::withContent)
+                            .map(context.budget()::charge).toList());
         } catch (InvalidTextException e) {
-            throw command.fault("expected " + e.expected());
+            throw command.error("expected " + e.expected());
         }
     }
 
-    private static YamlValue test(YamlValue test, ReadContext source) {
-        return words(test.isText() ? test.as(List.of(test.as("CMD-SHELL"), test)) : test, source);
+    private static YamlValue readHealthTest(YamlValue test, ReadContext context) {
+        return readCommand(test.isScalar() ? test.withContent(List.of(test.withContent("CMD-SHELL"), test)) : test, context);
     }
 
     /** Converts the mapping form of {@code extra_hosts} to a list. A host name may have several addresses. */
-    private static YamlValue listed(YamlValue hosts, ReadContext source) {
-        return hosts.as(hosts.entries().entrySet().stream()
+    private static YamlValue hostsToList(YamlValue hosts, ReadContext context) {
+        return hosts.withContent(hosts.entries().entrySet().stream()
                 .flatMap(host -> host.getValue().items().stream()
-                        .map(address -> address.as(host.getKey() + ':' + address.text())))
-                .map(source.budget()::spend).sorted(Comparator.comparing(YamlValue::text)).toList());
+                        .map(address -> address.withContent(host.getKey() + ':' + address.text())))
+                .map(context.budget()::charge).sorted(Comparator.comparing(YamlValue::text)).toList());
     }
 }

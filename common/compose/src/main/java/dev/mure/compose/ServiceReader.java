@@ -57,54 +57,54 @@ final class ServiceReader {
      */
     ServiceSpec read(String name, boolean awaited) {
         String image = service.get("image").text();
-        YamlValue deploy = namespace.labelled(service.get("deploy"));
-        errors.run(() -> ServiceKeys.KEYS.fill(namespace.labelled(service)
+        YamlValue deploy = namespace.withStackLabel(service.get("deploy"));
+        errors.run(() -> ServiceKeys.KEYS.fill(namespace.withStackLabel(service)
                 .with("deploy", deploy.with("labels", deploy.get("labels").with(IMAGE_LABEL, image))), spec, warnings));
         spec.setName(namespace.stack() + '_' + name);
-        errors.run(() -> mode(deploy.get("mode"), awaited));
+        errors.run(() -> readMode(deploy.get("mode"), awaited));
         if (!deploy.has("restart_policy")) {
-            errors.run(() -> restart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : ""));
+            errors.run(() -> readRestart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : ""));
         }
-        each(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder().getPlacementBuilder()
+        forEachItem(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder().getPlacementBuilder()
                 .addPreferences(PlacementPreference.newBuilder()
-                        .setSpread(SpreadOver.newBuilder().setSpreadDescriptor(preference.required("spread").text()))));
+                        .setSpread(SpreadOver.newBuilder().setSpreadDescriptor(preference.getRequired("spread").text()))));
         errors.run(() -> spec.getTaskBuilder().addAllNetworks(NetworkKeys.of(name, service, namespace, errors)));
-        container(spec.getTaskBuilder().getContainerBuilder());
-        errors.run(this::limits);
-        errors.run(() -> ports(service.get("ports")));
+        readContainer(spec.getTaskBuilder().getContainerBuilder());
+        errors.run(this::readLimits);
+        errors.run(() -> readPorts(service.get("ports")));
         errors.run(() -> MureExtension.apply(service.get(MureExtension.KEY).without(KEEP_ORDER), spec));
         return spec.build();
     }
 
     /** Returns the error for a service without an image. */
-    static ComposeException noImage(YamlValue service) {
-        return service.fault(service.has("build")
+    static ComposeException missingImage(YamlValue service) {
+        return service.error(service.has("build")
                 ? "has no image, and nothing is built here: build and push one, and name it with image"
                 : "has no image: name one with image");
     }
 
-    private void each(YamlValue list, Consumer<YamlValue> step) {
+    private void forEachItem(YamlValue list, Consumer<YamlValue> step) {
         list.items().forEach(item -> errors.run(() -> step.accept(item)));
     }
 
-    private void mode(YamlValue mode, boolean awaited) {
+    private void readMode(YamlValue mode, boolean awaited) {
         ReplicatedMode replicated = spec.getReplicated();
         if (replicated.hasReplicas() && mode.text().startsWith("global")) {
-            throw mode.fault(mode.text() + " means one task on each node: leave out replicas");
+            throw mode.error(mode.text() + " means one task on each node: leave out replicas");
         }
-        int runs = replicated.hasReplicas() ? replicated.getReplicas() : 1;
+        int completions = replicated.hasReplicas() ? replicated.getReplicas() : 1;
         switch (mode.textOr(awaited ? "replicated-job" : "replicated")) {
             case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
             case "global-job" -> spec.setGlobalJob(GlobalJobMode.getDefaultInstance());
-            case "replicated-job" -> spec.setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(runs));
+            case "replicated-job" -> spec.setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(completions));
             default -> spec.setReplicated(replicated);
         }
         if (awaited && !isJob()) {
-            throw mode.fault("another service waits for this one to complete: write " + mode.text() + "-job");
+            throw mode.error("another service waits for this one to complete: write " + mode.text() + "-job");
         }
         if (isJob()) {
-            Stream.of("update_config", "rollback_config").map(service.get("deploy")::get).filter(YamlValue::isGiven)
-                    .forEach(config -> warnings.noEffect(config, "a job that changes is run anew"));
+            Stream.of("update_config", "rollback_config").map(service.get("deploy")::get).filter(YamlValue::isPresent)
+                    .forEach(config -> warnings.addNoEffect(config, "a job that changes is run anew"));
             spec.clearUpdate().clearRollback();
         }
     }
@@ -113,78 +113,78 @@ final class ServiceReader {
         return spec.hasReplicatedJob() || spec.hasGlobalJob();
     }
 
-    private void restart(YamlValue restart, String otherwise) {
-        String[] parts = restart.textOr(otherwise).split(":", 2);
+    private void readRestart(YamlValue restart, String fallback) {
+        String[] parts = restart.textOr(fallback).split(":", 2);
         switch (parts[0]) {
             case "", "always", "unless-stopped" -> {
             }
             case "on-failure" ->
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE)
-                            .setMaxAttempts(parts.length == 1 ? 0 : Scalars.count(restart.as(parts[1])));
+                            .setMaxAttempts(parts.length == 1 ? 0 : Scalars.parseUnsignedInt(restart.withContent(parts[1])));
             case "no", "false" -> {
                 if (isJob()) {
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
                 } else {
-                    warnings.noEffect(restart, "for what runs once, set deploy.mode to replicated-job");
+                    warnings.addNoEffect(restart, "for what runs once, set deploy.mode to replicated-job");
                 }
             }
-            default -> throw restart.invalid("one of no, always, unless-stopped, on-failure, on-failure:3");
+            default -> throw restart.invalidValue("one of no, always, unless-stopped, on-failure, on-failure:3");
         }
     }
 
-    private void container(ContainerSpec.Builder container) {
-        errors.run(() -> container.addAllEnv(ordered(service.get("environment").entries().entrySet().stream()
-                .filter(variable -> variable.getValue().isGiven())
+    private void readContainer(ContainerSpec.Builder container) {
+        errors.run(() -> container.addAllEnv(sortUnlessKeepOrder(service.get("environment").entries().entrySet().stream()
+                .filter(variable -> variable.getValue().isPresent())
                 .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo)));
         errors.run(() -> container.addAllMounts(MountKeys.of(service, namespace)));
-        each(service.get("secrets"), secret -> container.addSecrets(SecretAndConfigKeys.secret(secret, namespace)));
-        each(service.get("configs"), config -> container.addConfigs(SecretAndConfigKeys.config(config, namespace)));
-        each(service.get("extra_hosts"), host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
+        forEachItem(service.get("secrets"), secret -> container.addSecrets(SecretAndConfigKeys.secret(secret, namespace)));
+        forEachItem(service.get("configs"), config -> container.addConfigs(SecretAndConfigKeys.config(config, namespace)));
+        forEachItem(service.get("extra_hosts"), host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
         new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> errors.run(() -> container
-                .addUlimits(Ulimit.newBuilder().setName(name).setSoft(Scalars.number(limit.required("soft")))
-                        .setHard(Scalars.number(limit.required("hard"))))));
-        if (Scalars.truth(service.get("healthcheck").get("disable"))) {
+                .addUlimits(Ulimit.newBuilder().setName(name).setSoft(Scalars.parseLong(limit.getRequired("soft")))
+                        .setHard(Scalars.parseLong(limit.getRequired("hard"))))));
+        if (Scalars.parseBoolean(service.get("healthcheck").get("disable"))) {
             container.setHealth(HealthConfig.newBuilder().addTest("NONE"));
         }
         if (service.has("entrypoint") && container.getCommandCount() == 0) {
-            warnings.noEffect(service.get("entrypoint"), "an empty one keeps the image's; name the program here");
+            warnings.addNoEffect(service.get("entrypoint"), "an empty one keeps the image's; name the program here");
         }
-        List<String> added = Capabilities.shortest(Capabilities.named(container.getCapabilityAddList()));
+        List<String> added = Capabilities.collapseAll(Capabilities.normalize(container.getCapabilityAddList()));
         Set<String> dropped =
-                new TreeSet<>(Capabilities.shortest(Capabilities.named(container.getCapabilityDropList())));
+                new TreeSet<>(Capabilities.collapseAll(Capabilities.normalize(container.getCapabilityDropList())));
         added.forEach(dropped::remove);
         container.clearCapabilityAdd().addAllCapabilityAdd(added).clearCapabilityDrop().addAllCapabilityDrop(dropped);
     }
 
     /** Converts Compose's conventions for limits: −1 means unlimited, and the swap limit includes the memory limit. */
-    private void limits() {
+    private void readLimits() {
         ResourceAmounts limits = spec.getTask().getResources().getLimits();
         if (limits.getPids() == -1) {
             spec.getTaskBuilder().getResourcesBuilder().getLimitsBuilder().clearPids();
         }
-        YamlValue both = service.get("memswap_limit");
-        long bytes = both.isGiven() ? Scalars.size(both) : 0;
+        YamlValue memorySwap = service.get("memswap_limit");
+        long bytes = memorySwap.isPresent() ? Scalars.size(memorySwap) : 0;
         if (bytes > 0 && (limits.getMemoryBytes() == 0 || bytes < limits.getMemoryBytes())) {
-            throw both.fault("is memory and swap together: give a mem_limit that is no larger");
+            throw memorySwap.error("is memory and swap together: give a mem_limit that is no larger");
         }
         if (bytes != 0 && limits.getMemoryBytes() > 0) {
             spec.getTaskBuilder().getResourcesBuilder().setSwapBytes(bytes < 0 ? -1 : bytes - limits.getMemoryBytes());
         }
     }
 
-    private void ports(YamlValue ports) {
+    private void readPorts(YamlValue ports) {
         String mode = service.get("network_mode").text();
-        if (!NetworkKeys.isMode(mode)) {
-            PortEntry.write(spec, ordered(ports.items().stream().map(port -> PortKeys.read(port, warnings)),
+        if (!NetworkKeys.isNetworkMode(mode)) {
+            PortEntry.write(spec, sortUnlessKeepOrder(ports.items().stream().map(port -> PortKeys.read(port, warnings)),
                     Comparator.comparingInt(PortEntry::published)));
         } else if (!ports.items().isEmpty()) {
-            warnings.noEffect(ports, mode.equals(BuiltInNetworks.HOST)
+            warnings.addNoEffect(ports, mode.equals(BuiltInNetworks.HOST)
                     ? "with network_mode: host the program opens its ports on the node itself"
                     : "with network_mode: none nothing reaches the container");
         }
     }
 
-    private <T> List<T> ordered(Stream<T> items, Comparator<T> order) {
-        return (Scalars.truth(service.get(MureExtension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order)).toList();
+    private <T> List<T> sortUnlessKeepOrder(Stream<T> items, Comparator<T> order) {
+        return (Scalars.parseBoolean(service.get(MureExtension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order)).toList();
     }
 }

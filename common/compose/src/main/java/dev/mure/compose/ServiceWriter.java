@@ -27,7 +27,7 @@ final class ServiceWriter {
     /**
      * Compose keys of the container's list fields that they cannot always represent, for example because of the order.
      */
-    private static final Map<String, String> KEYS_OF_LISTS = Map.of("env", "environment", "hosts", "extra_hosts",
+    private static final Map<String, String> KEYS_BY_LIST_FIELD = Map.of("env", "environment", "hosts", "extra_hosts",
             "ulimits", "ulimits", "capability_add", "cap_add", "capability_drop", "cap_drop");
 
     private final String name;
@@ -44,68 +44,68 @@ final class ServiceWriter {
 
     YamlValue write() {
         YamlValue service = longForm();
-        return (rest(service).parts().isEmpty() ? service : extended(service))
-                .withAny("ports", service.get("ports").mapItems(ServiceWriter::shortPort))
-                .withAny("volumes", service.get("volumes").mapItems(ServiceWriter::shortMount))
-                .withAny("secrets", service.get("secrets").mapItems(ServiceWriter::shortFile))
-                .withAny("configs", service.get("configs").mapItems(ServiceWriter::shortFile))
-                .withAny("networks", CommonSyntaxes.listedIfBare(service.get("networks")));
+        return (remainingDiff(service).children().isEmpty() ? service : withExtension(service))
+                .withUnlessEmpty("ports", service.get("ports").mapItems(ServiceWriter::shortPort))
+                .withUnlessEmpty("volumes", service.get("volumes").mapItems(ServiceWriter::shortMount))
+                .withUnlessEmpty("secrets", service.get("secrets").mapItems(ServiceWriter::shortFile))
+                .withUnlessEmpty("configs", service.get("configs").mapItems(ServiceWriter::shortFile))
+                .withUnlessEmpty("networks", CommonSyntaxes.toKeyListIfNoValues(service.get("networks")));
     }
 
-    private YamlValue extended(YamlValue plain) {
+    private YamlValue withExtension(YamlValue plain) {
         YamlValue service = plain;
-        YamlValue ordered = service.with(MureExtension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.asBare(true)));
-        if (!rest(ordered).equals(rest(service))) {
+        YamlValue ordered = service.with(MureExtension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.withUnquoted(true)));
+        if (!remainingDiff(ordered).equals(remainingDiff(service))) {
             service = ordered;
         }
         // Drop the keys that x-mure overrides, so that users do not edit a key that has no effect.
-        for (String field : rest(service).get("task").get("container").entries().keySet()) {
-            service = service.without(KEYS_OF_LISTS.getOrDefault(field, ""));
+        for (String field : remainingDiff(service).get("task").get("container").entries().keySet()) {
+            service = service.without(KEYS_BY_LIST_FIELD.getOrDefault(field, ""));
         }
         return service
-                .withAny(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY), rest(service), _ -> CommonSyntaxes.ANY));
+                .withUnlessEmpty(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY), remainingDiff(service), _ -> CommonSyntaxes.ANY));
     }
 
     /** Returns the part of the spec that the YAML does not express yet. */
-    private YamlValue rest(YamlValue service) {
+    private YamlValue remainingDiff(YamlValue service) {
         ErrorCollector errors = new ErrorCollector();
-        ServiceSpec read = new ServiceReader(service, declarations.namespace(), errors).read(name, false);
+        ServiceSpec parsed = new ServiceReader(service, declarations.namespace(), errors).read(name, false);
         errors.throwIfAny();
-        return MureExtension.between(MinimalSpec.of(read), spec);
+        return MureExtension.diff(MinimalSpec.of(parsed), spec);
     }
 
     private YamlValue longForm() {
         YamlValue service = ServiceKeys.KEYS.write(spec);
         Map<String, YamlValue> ulimits = new LinkedHashMap<>();
         container.getUlimitsList().forEach(limit -> ulimits.put(limit.getName(),
-                EMPTY.with("soft", EMPTY.asBare(limit.getSoft())).with("hard", EMPTY.asBare(limit.getHard()))));
+                EMPTY.with("soft", EMPTY.withUnquoted(limit.getSoft())).with("hard", EMPTY.withUnquoted(limit.getHard()))));
         return withNetworks(service)
-                .withAny("labels", service.get("labels").without(StackLabel.KEY))
-                .withAny("deploy", deploy(service.get("deploy")))
-                .withAny("environment", CommonSyntaxes.pairs(list(container.getEnvList(), YamlValue::of)).filter(YamlValue::isGiven))
-                .withAny("ports", list(PortEntry.of(spec), port -> PortKeys.longForm(EMPTY, port)))
-                .withAny("volumes", list(container.getMountsList(), this::mount))
-                .withAny("secrets", list(container.getSecretsList(),
-                        secret -> exact(file(SecretAndConfigKeys.SECRETS, secret.getSecretName(), secret.getFile()),
+                .withUnlessEmpty("labels", service.get("labels").without(StackLabel.KEY))
+                .withUnlessEmpty("deploy", deploy(service.get("deploy")))
+                .withUnlessEmpty("environment", CommonSyntaxes.parseKeyValues(list(container.getEnvList(), YamlValue::of)).filter(YamlValue::isPresent))
+                .withUnlessEmpty("ports", list(PortEntry.of(spec), port -> PortKeys.toLongForm(EMPTY, port)))
+                .withUnlessEmpty("volumes", list(container.getMountsList(), this::mount))
+                .withUnlessEmpty("secrets", list(container.getSecretsList(),
+                        secret -> withEntryExtension(file(SecretAndConfigKeys.SECRETS, secret.getSecretName(), secret.getFile()),
                                 SecretAndConfigKeys::secret, secret)))
-                .withAny("configs", list(container.getConfigsList(),
-                        config -> exact(file(SecretAndConfigKeys.CONFIGS, config.getConfigName(), config.getFile()),
+                .withUnlessEmpty("configs", list(container.getConfigsList(),
+                        config -> withEntryExtension(file(SecretAndConfigKeys.CONFIGS, config.getConfigName(), config.getFile()),
                                 SecretAndConfigKeys::config, config)))
-                .withAny("extra_hosts",
+                .withUnlessEmpty("extra_hosts",
                         YamlValue.of(container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
-                                .map(HostText::print).map(YamlValue::of).toList()))
-                .withAny("ulimits", YamlValue.of(ulimits));
+                                .map(HostText::format).map(YamlValue::of).toList()))
+                .withUnlessEmpty("ulimits", YamlValue.of(ulimits));
     }
 
     private YamlValue deploy(YamlValue fields) {
         YamlValue deploy = fields
-                .withAny("labels", fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
-                .withAny("placement",
-                        fields.get("placement").withAny("preferences", list(
+                .withUnlessEmpty("labels", fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
+                .withUnlessEmpty("placement",
+                        fields.get("placement").withUnlessEmpty("preferences", list(
                                 spec.getTask().getPlacement().getPreferencesList(),
                                 preference -> EMPTY.with("spread", preference.getSpread().getSpreadDescriptor()))));
         if (spec.getReplicatedJob().hasTotalCompletions()) {
-            deploy = deploy.with("replicas", EMPTY.asBare(spec.getReplicatedJob().getTotalCompletions()));
+            deploy = deploy.with("replicas", EMPTY.withUnquoted(spec.getReplicatedJob().getTotalCompletions()));
         }
         return switch (spec.getModeCase()) {
             case REPLICATED, MODE_NOT_SET -> deploy;
@@ -118,18 +118,18 @@ final class ServiceWriter {
     private YamlValue withNetworks(YamlValue service) {
         Map<String, YamlValue> networks = new LinkedHashMap<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
-            if (NetworkKeys.isMode(network.getTarget()) && PortEntry.of(spec).isEmpty()) {
+            if (NetworkKeys.isNetworkMode(network.getTarget()) && PortEntry.of(spec).isEmpty()) {
                 return service.with("network_mode", network.getTarget());
             }
             List<String> aliases = new ArrayList<>(network.getAliasesList());
-            boolean usual = aliases.remove(name) || BuiltInNetworks.contains(network.getTarget());
-            networks.put(declarations.used("networks", network.getTarget()), usual
-                    ? EMPTY.withAny("aliases", list(aliases, YamlValue::of))
+            boolean standard = aliases.remove(name) || BuiltInNetworks.contains(network.getTarget());
+            networks.put(declarations.reference("networks", network.getTarget()), standard
+                    ? EMPTY.withUnlessEmpty("aliases", list(aliases, YamlValue::of))
                     : EMPTY.with(MureExtension.KEY, EMPTY.with("aliases", list(aliases, YamlValue::of))));
         }
         return networks.equals(Map.of(NetworkKeys.DEFAULT, EMPTY))
                 ? service
-                : service.withAny("networks", YamlValue.of(networks));
+                : service.withUnlessEmpty("networks", YamlValue.of(networks));
     }
 
     private YamlValue mount(Mount mount) {
@@ -137,28 +137,28 @@ final class ServiceWriter {
         if (mount.getTmpfsOptions().getSizeBytes() != 0) {
             // Docker does not accept a unit here.
             value = value.with("tmpfs",
-                    value.get("tmpfs").with("size", EMPTY.asBare(mount.getTmpfsOptions().getSizeBytes())));
+                    value.get("tmpfs").with("size", EMPTY.withUnquoted(mount.getTmpfsOptions().getSizeBytes())));
         }
         if (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty()) {
             YamlValue volume = MountKeys.DECLARATION.write(mount.getVolumeOptions());
-            value = value.with("source", volume.parts().isEmpty()
-                    ? declarations.used("volumes", mount.getSource())
-                    : declarations.own("volumes", mount.getSource(), volume));
+            value = value.with("source", volume.children().isEmpty()
+                    ? declarations.reference("volumes", mount.getSource())
+                    : declarations.declareOwned("volumes", mount.getSource(), volume));
         }
-        return exact(value, MountKeys::read, mount);
+        return withEntryExtension(value, MountKeys::read, mount);
     }
 
-    private YamlValue file(String section, String whole, FileTarget file) {
-        String key = declarations.used(section, whole);
-        Map<String, String> usual = Map.of("target", key, "uid", "0", "gid", "0", "mode", "0444");
-        return SecretAndConfigKeys.KEYS.ordered(SecretAndConfigKeys.KEYS.write(file)
-                .mapEntries((field, value) -> value.text().equals(usual.get(field)) ? YamlValue.NOTHING : value)
+    private YamlValue file(String section, String fullName, FileTarget file) {
+        String key = declarations.reference(section, fullName);
+        Map<String, String> standard = Map.of("target", key, "uid", "0", "gid", "0", "mode", "0444");
+        return SecretAndConfigKeys.KEYS.sortKeys(SecretAndConfigKeys.KEYS.write(file)
+                .mapEntries((field, value) -> value.text().equals(standard.get(field)) ? YamlValue.NULL : value)
                 .with("source", key));
     }
 
     /** Adds an {@code x-mure} key to a list entry if reading the entry would not reproduce the desired message. */
-    private YamlValue exact(YamlValue entry, BiFunction<YamlValue, StackNamespace, Message> reader, Message wanted) {
-        return entry.withAny(MureExtension.KEY, MureExtension.between(reader.apply(entry, declarations.namespace()), wanted));
+    private YamlValue withEntryExtension(YamlValue entry, BiFunction<YamlValue, StackNamespace, Message> reader, Message desired) {
+        return entry.withUnlessEmpty(MureExtension.KEY, MureExtension.diff(reader.apply(entry, declarations.namespace()), desired));
     }
 
     private static YamlValue shortPort(YamlValue port) {
@@ -180,7 +180,7 @@ final class ServiceWriter {
     }
 
     private static YamlValue shortFile(YamlValue file) {
-        return file.parts().size() == 1 ? file.get("source") : file;
+        return file.children().size() == 1 ? file.get("source") : file;
     }
 
     private static <T> YamlValue list(List<T> items, Function<T, YamlValue> writer) {

@@ -17,12 +17,12 @@ record SourceLocation(String file, int line, @Nullable SourceLocation parent, St
         this(file, line, null, "");
     }
 
-    SourceLocation below(String name, int itsLine) {
-        return new SourceLocation(file, itsLine, this, name);
+    SourceLocation child(String name, int childLine) {
+        return new SourceLocation(file, childLine, this, name);
     }
 
-    SourceLocation at(int otherLine) {
-        return new SourceLocation(file, otherLine, parent, key);
+    SourceLocation atLine(int newLine) {
+        return new SourceLocation(file, newLine, parent, key);
     }
 
     String fileAndLine() {
@@ -30,15 +30,15 @@ record SourceLocation(String file, int line, @Nullable SourceLocation parent, St
     }
 
     /** Prefixes a message with this location: {@code compose.yml:7: services.web.ports: TEXT}. */
-    String says(String text) {
+    String format(String text) {
         return (file.isEmpty() ? "" : fileAndLine() + ": ") + (parent == null ? "" : path() + ": ") + text;
     }
 
-    ComposeException fault(String text) {
+    ComposeException error(String text) {
         return new ComposeException(List.of(new ComposeException.Entry(this, text)), false);
     }
 
     private String path() {
-        return (parent == null || parent.parent == null ? "" : parent.path() + '.') + InputQuoting.shortened(key);
+        return (parent == null || parent.parent == null ? "" : parent.path() + '.') + InputQuoting.truncate(key);
     }
 }

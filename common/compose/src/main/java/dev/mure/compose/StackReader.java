@@ -20,46 +20,46 @@ record StackReader(StackNamespace namespace, ErrorCollector errors) {
      * Placeholder that allows validating the other keys of a service whose image is missing or already reported as
      * invalid.
      */
-    private static final String ANY_IMAGE = "image";
+    private static final String PLACEHOLDER_IMAGE = "image";
 
     /** Returns the stack without the parts that have errors. */
-    StackSpec read(Function<YamlValue, ByteString> contents) {
+    StackSpec read(Function<YamlValue, ByteString> contentReader) {
         // An earlier error, such as a misspelled key, may be the cause of a missing image.
-        boolean complete = errors.isEmpty();
+        boolean noEarlierErrors = errors.isEmpty();
         YamlValue services = namespace.document().get("services");
-        Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnOfExternals);
-        Set<String> awaited = ServiceDependencies.awaited(services);
+        Stream.of("networks", "volumes", "secrets", "configs").forEach(namespace::warnAboutExternals);
+        Set<String> awaited = ServiceDependencies.awaitedToComplete(services);
         StackSpec.Builder stack = StackSpec.newBuilder().setName(namespace.stack());
         services.entries().forEach((key, service) -> errors.run(() -> {
             boolean hasImage = !service.get("image").text().isEmpty();
-            if (!hasImage && complete) {
-                errors.add(ServiceReader.noImage(service));
+            if (!hasImage && noEarlierErrors) {
+                errors.add(ServiceReader.missingImage(service));
             }
             stack.addServices(StackService.newBuilder()
-                    .setSpec(new ServiceReader(hasImage ? service : service.with("image", ANY_IMAGE), namespace, errors)
+                    .setSpec(new ServiceReader(hasImage ? service : service.with("image", PLACEHOLDER_IMAGE), namespace, errors)
                             .read(key, awaited.contains(key)))
                     .addAllDependsOn(ServiceDependencies.of(service, namespace)));
         }));
-        return stack.addAllNetworks(NetworkKeys.own(stack.getServicesList(), namespace, errors))
-                .addAllSecrets(SecretAndConfigKeys.own(SecretAndConfigKeys.SECRETS, namespace, contents, errors))
-                .addAllConfigs(SecretAndConfigKeys.own(SecretAndConfigKeys.CONFIGS, namespace, contents, errors))
+        return stack.addAllNetworks(NetworkKeys.ownedNetworks(stack.getServicesList(), namespace, errors))
+                .addAllSecrets(SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.SECRETS, namespace, contentReader, errors))
+                .addAllConfigs(SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.CONFIGS, namespace, contentReader, errors))
                 .build();
     }
 
     /** Adds the errors and warnings that managers would report, each at the location of its key. */
     void check(StackSpec stack) {
-        errors.attempt(() -> new ProblemLocator(namespace)).ifPresent(places -> {
-            List<SpecProblem> all = StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE);
-            boolean refused = all.stream().anyMatch(SpecProblem::isError);
+        errors.attempt(() -> new ProblemLocator(namespace)).ifPresent(locator -> {
+            List<SpecProblem> problems = StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE);
+            boolean rejected = problems.stream().anyMatch(SpecProblem::isError);
             // Skip warnings if there are errors: each lookup scans a list, and the lists of a rejected file may be
             // arbitrarily long.
-            for (SpecProblem problem : all.stream().filter(one -> one.isError() == refused).distinct().toList()) {
-                SourceLocation place = places.of(problem.location());
-                String text = place.equals(SourceLocation.NONE) ? problem.message() : ProblemLocator.text(problem);
+            for (SpecProblem problem : problems.stream().filter(candidate -> candidate.isError() == rejected).distinct().toList()) {
+                SourceLocation location = locator.locate(problem.location());
+                String text = location.equals(SourceLocation.NONE) ? problem.message() : ProblemLocator.text(problem);
                 if (problem.isError()) {
-                    errors.add(place.fault(text));
+                    errors.add(location.error(text));
                 } else {
-                    namespace.warnings().add(place, text);
+                    namespace.warnings().add(location, text);
                 }
             }
         });

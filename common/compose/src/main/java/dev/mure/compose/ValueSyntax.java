@@ -6,7 +6,7 @@ import java.util.function.BinaryOperator;
 @FunctionalInterface
 interface ValueSyntax {
     /** Validates the value and normalizes it to the long form that all later steps use. */
-    YamlValue read(YamlValue value, ReadContext source);
+    YamlValue read(YamlValue value, ReadContext context);
 
     /** Merges two long-form values. By default, the later value wins. */
     default YamlValue merge(YamlValue earlier, YamlValue later) {
@@ -14,24 +14,24 @@ interface ValueSyntax {
     }
 
     /** Returns this syntax with a different merge function. */
-    default ValueSyntax merged(BinaryOperator<YamlValue> merging) {
-        ValueSyntax form = this;
+    default ValueSyntax withMerge(BinaryOperator<YamlValue> mergeFunction) {
+        ValueSyntax delegate = this;
         return new ValueSyntax() {
             @Override
-            public YamlValue read(YamlValue value, ReadContext source) {
-                return form.read(value, source);
+            public YamlValue read(YamlValue value, ReadContext context) {
+                return delegate.read(value, context);
             }
 
             @Override
             public YamlValue merge(YamlValue earlier, YamlValue later) {
-                return merging.apply(earlier, later);
+                return mergeFunction.apply(earlier, later);
             }
         };
     }
 
     /** Returns a syntax that first applies the preprocessor, which expands short forms, and then this syntax. */
-    default ValueSyntax after(ValueSyntax first) {
-        ValueSyntax both = (value, source) -> source.isOpen(value) ? value : read(first.read(value, source), source);
-        return both.merged((earlier, later) -> earlier.isText() || later.isText() ? later : merge(earlier, later));
+    default ValueSyntax withPreprocessor(ValueSyntax preprocessor) {
+        ValueSyntax combined = (value, context) -> context.isUnresolved(value) ? value : read(preprocessor.read(value, context), context);
+        return combined.withMerge((earlier, later) -> earlier.isScalar() || later.isScalar() ? later : merge(earlier, later));
     }
 }

@@ -10,22 +10,22 @@ import java.util.TreeSet;
  * services is reported once.
  */
 final class WarningCollector {
-    private record Warning(SourceLocation place, String text) {}
+    private record Warning(SourceLocation location, String text) {}
 
     private final Set<Warning> warnings =
-            new TreeSet<>(Comparator.comparing((Warning warning) -> warning.place().file())
-                    .thenComparingInt(warning -> warning.place().line()).thenComparing(warning -> warning.place().key())
+            new TreeSet<>(Comparator.comparing((Warning warning) -> warning.location().file())
+                    .thenComparingInt(warning -> warning.location().line()).thenComparing(warning -> warning.location().key())
                     .thenComparing(Warning::text));
 
-    void add(SourceLocation place, String text) {
-        warnings.add(new Warning(place, text));
+    void add(SourceLocation location, String text) {
+        warnings.add(new Warning(location, text));
     }
 
-    void noEffect(YamlValue value, String why) {
-        add(value.place(), "has no effect: " + why);
+    void addNoEffect(YamlValue value, String reason) {
+        add(value.location(), "has no effect: " + reason);
     }
 
     List<String> lines() {
-        return warnings.stream().map(warning -> InputQuoting.oneLine(warning.place().says(warning.text()))).toList();
+        return warnings.stream().map(warning -> InputQuoting.sanitize(warning.location().format(warning.text()))).toList();
     }
 }

@@ -53,118 +53,118 @@ final class YamlReader {
         List<YamlValue> documents = new ArrayList<>();
         try {
             new BoundedComposer(settings, text, start).forEachRemaining(
-                    node -> documents.add(new YamlReader(budget).value(node, start.at(line(node.getStartMark())), 0)));
+                    node -> documents.add(new YamlReader(budget).toValue(node, start.atLine(line(node.getStartMark())), 0)));
         } catch (MarkedYamlEngineException e) {
-            throw pasted(start, text, line(e.getProblemMark())).orElseGet(() -> fault(start, e));
+            throw findPasteArtifact(start, text, line(e.getProblemMark())).orElseGet(() -> syntaxError(start, e));
         } catch (ReaderException e) {
             int line = (int) text.substring(0, text.indexOf(e.getCodePoint()) + 1).lines().count();
-            throw start.at(line)
-                    .fault("YAML does not allow the character U+%04X: remove it".formatted(e.getCodePoint()));
+            throw start.atLine(line)
+                    .error("YAML does not allow the character U+%04X: remove it".formatted(e.getCodePoint()));
         } catch (YamlEngineException | IllegalArgumentException e) {
-            throw start.at(0).fault("not valid YAML: check its directives, anchors, tags and escapes");
+            throw start.atLine(0).error("not valid YAML: check its directives, anchors, tags and escapes");
         }
-        return documents.stream().filter(YamlValue::isGiven).toList();
+        return documents.stream().filter(YamlValue::isPresent).toList();
     }
 
     /** Looks for artifacts of copying from a web page, up to the line where parsing failed. */
-    private static Optional<ComposeException> pasted(SourceLocation file, String text, int last) {
-        List<String> lines = text.lines().limit(last).toList();
+    private static Optional<ComposeException> findPasteArtifact(SourceLocation file, String text, int lastLine) {
+        List<String> lines = text.lines().limit(lastLine).toList();
         for (int i = 0; i < lines.size(); i++) {
             if (lines.get(i).startsWith("```")) {
-                return Optional.of(file.at(i + 1).fault("not valid YAML: remove the lines with ```"));
+                return Optional.of(file.atLine(i + 1).error("not valid YAML: remove the lines with ```"));
             }
             if (NO_BREAK_SPACE.matcher(lines.get(i)).lookingAt()) {
                 return Optional.of(
-                        file.at(i + 1).fault("not valid YAML: write a blank in place of the no-break space (U+00A0)"));
+                        file.atLine(i + 1).error("not valid YAML: write a blank in place of the no-break space (U+00A0)"));
             }
         }
         return Optional.empty();
     }
 
-    private static ComposeException fault(SourceLocation file, MarkedYamlEngineException e) {
-        SourceLocation place = file.at(line(e.getProblemMark()));
-        SourceLocation begin = e.getContextMark().isPresent() ? file.at(line(e.getContextMark())) : place;
+    private static ComposeException syntaxError(SourceLocation file, MarkedYamlEngineException e) {
+        SourceLocation location = file.atLine(line(e.getProblemMark()));
+        SourceLocation contextLocation = e.getContextMark().isPresent() ? file.atLine(line(e.getContextMark())) : location;
         String problem = e.getContext() + ' ' + e.getProblem();
         if (problem.contains("TAB")) {
-            return place.fault("not valid YAML: write blanks in place of the tab");
+            return location.error("not valid YAML: write blanks in place of the tab");
         } else if (problem.contains("alias")) {
-            return place.fault(
+            return location.error(
                     "not valid YAML: no anchor above has the name after the *: correct it, or put the value in quotes");
         } else if (problem.contains("escape")) {
-            return place.fault("not valid YAML: a backslash in double quotes: write two, or use single quotes");
+            return location.error("not valid YAML: a backslash in double quotes: write two, or use single quotes");
         } else if (problem.contains("quoted scalar")) {
-            return begin.fault("not valid YAML: close the quote");
+            return contextLocation.error("not valid YAML: close the quote");
         } else if (problem.contains("simple key")) {
-            return begin.fault("not valid YAML: expected KEY: VALUE, with a blank after the colon");
+            return contextLocation.error("not valid YAML: expected KEY: VALUE, with a blank after the colon");
         } else if (problem.contains("flow")) {
-            return begin
-                    .fault("not valid YAML: close the bracket, and put values with ${...} or commas in it in quotes");
+            return contextLocation
+                    .error("not valid YAML: close the bracket, and put values with ${...} or commas in it in quotes");
         }
-        return place.fault("not valid YAML at column " + (e.getProblemMark().map(Mark::getColumn).orElse(0) + 1)
+        return location.error("not valid YAML at column " + (e.getProblemMark().map(Mark::getColumn).orElse(0) + 1)
                 + ": check the indentation here and above, and put values with \": \" or a sign at their start in quotes");
     }
 
-    private YamlValue value(Node node, SourceLocation place, int depth) {
+    private YamlValue toValue(Node node, SourceLocation location, int depth) {
         if (node.isRecursive()) {
-            throw place.fault("has an alias of itself in it: remove the alias");
+            throw location.error("has an alias of itself in it: remove the alias");
         }
-        ExpansionBudget.checkDepth(place, depth);
-        budget.spend(place, 1, node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
-        YamlValue empty = new YamlValue(place, new YamlValue.Nothing(), merging(node.getTag(), place));
-        if (empty.merging() == YamlValue.Merging.RESET) {
+        ExpansionBudget.checkDepth(location, depth);
+        budget.charge(location, 1, node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
+        YamlValue empty = new YamlValue(location, new YamlValue.Null(), mergeMode(node.getTag(), location));
+        if (empty.mergeMode() == YamlValue.MergeMode.RESET) {
             return empty;
         }
         return switch (node) {
             case ScalarNode scalar when scalar.isPlain() ->
-                    NULLS.contains(scalar.getValue()) ? empty : empty.asBare(scalar.getValue());
-            case ScalarNode scalar -> empty.as(scalar.getValue());
-            case SequenceNode list -> empty.as(list.getValue().stream()
-                    .map(item -> value(item, place.at(line(item.getStartMark())), depth + 1)).toList());
-            default -> empty.as(entries((MappingNode) node, place, depth + 1));
+                    NULLS.contains(scalar.getValue()) ? empty : empty.withUnquoted(scalar.getValue());
+            case ScalarNode scalar -> empty.withContent(scalar.getValue());
+            case SequenceNode list -> empty.withContent(list.getValue().stream()
+                    .map(item -> toValue(item, location.atLine(line(item.getStartMark())), depth + 1)).toList());
+            default -> empty.withContent(toEntries((MappingNode) node, location, depth + 1));
         };
     }
 
-    private Map<String, YamlValue> entries(MappingNode mapping, SourceLocation place, int depth) {
+    private Map<String, YamlValue> toEntries(MappingNode mapping, SourceLocation location, int depth) {
         Map<String, YamlValue> entries = new LinkedHashMap<>();
         List<YamlValue> merged = new ArrayList<>();
         for (NodeTuple entry : mapping.getValue()) {
             int line = line(entry.getKeyNode().getStartMark());
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
-                throw place.at(line).fault("a value that begins with {{ needs quotes around it");
+                throw location.atLine(line).error("a value that begins with {{ needs quotes around it");
             }
-            budget.spend(place, 0, key.getValue().length());
+            budget.charge(location, 0, key.getValue().length());
             if (key.isPlain() && key.getValue().equals("<<")) {
-                YamlValue others = value(entry.getValueNode(), place.at(line), depth);
-                merged.addAll(others.isList() ? others.items() : List.of(others));
+                YamlValue mergeSources = toValue(entry.getValueNode(), location.atLine(line), depth);
+                merged.addAll(mergeSources.isList() ? mergeSources.items() : List.of(mergeSources));
                 continue;
             }
-            YamlValue value = value(entry.getValueNode(), place.below(key.getValue(), line), depth);
-            YamlValue first = entries.put(key.getValue(), value);
-            if (first != null) {
-                throw value.fault("stands in line " + first.place().line() + " already: keep one of the two");
+            YamlValue value = toValue(entry.getValueNode(), location.child(key.getValue(), line), depth);
+            YamlValue duplicate = entries.put(key.getValue(), value);
+            if (duplicate != null) {
+                throw value.error("stands in line " + duplicate.location().line() + " already: keep one of the two");
             }
         }
-        merged.forEach(other -> other.entries().forEach(entries::putIfAbsent));
+        merged.forEach(mergeSource -> mergeSource.entries().forEach(entries::putIfAbsent));
         return entries;
     }
 
-    private static YamlValue.Merging merging(Tag tag, SourceLocation place) {
+    private static YamlValue.MergeMode mergeMode(Tag tag, SourceLocation location) {
         return switch (tag.getValue()) {
-            case "!reset" -> YamlValue.Merging.RESET;
-            case "!override" -> YamlValue.Merging.OVERRIDE;
+            case "!reset" -> YamlValue.MergeMode.RESET;
+            case "!override" -> YamlValue.MergeMode.OVERRIDE;
             default -> {
                 if (!Set.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL, Tag.SEQ, Tag.MAP, Tag.ENV_TAG)
                         .contains(tag)) {
-                    throw place
-                            .fault("unknown tag: use !reset or !override, or put a value that begins with ! in quotes");
+                    throw location
+                            .error("unknown tag: use !reset or !override, or put a value that begins with ! in quotes");
                 }
-                yield YamlValue.Merging.USUAL;
+                yield YamlValue.MergeMode.DEFAULT;
             }
         };
     }
 
     private static int line(Optional<Mark> mark) {
-        return mark.map(found -> found.getLine() + 1).orElse(0);
+        return mark.map(position -> position.getLine() + 1).orElse(0);
     }
 
     /** A composer with limits on nesting depth and node count; the library's composer has none. */
@@ -180,27 +180,27 @@ final class YamlReader {
 
         @Override
         protected Node composeScalarNode(Optional<Anchor> anchor, List<CommentLine> comments) {
-            return bounded(() -> super.composeScalarNode(anchor, comments));
+            return withLimits(() -> super.composeScalarNode(anchor, comments));
         }
 
         @Override
         protected SequenceNode composeSequenceNode(Optional<Anchor> anchor) {
-            return bounded(() -> super.composeSequenceNode(anchor));
+            return withLimits(() -> super.composeSequenceNode(anchor));
         }
 
         @Override
         protected Node composeMappingNode(Optional<Anchor> anchor) {
-            return bounded(() -> super.composeMappingNode(anchor));
+            return withLimits(() -> super.composeMappingNode(anchor));
         }
 
-        private <T> T bounded(Supplier<T> composing) {
-            SourceLocation place = file.at(line(parser.peekEvent().getStartMark()));
-            ExpansionBudget.checkDepth(place, depth++);
+        private <T> T withLimits(Supplier<T> step) {
+            SourceLocation location = file.atLine(line(parser.peekEvent().getStartMark()));
+            ExpansionBudget.checkDepth(location, depth++);
             // Keys are nodes too.
             if (++nodes > 2 * ExpansionBudget.MAX_VALUES) {
-                throw ExpansionBudget.tooMuch(place);
+                throw ExpansionBudget.limitExceeded(location);
             }
-            T node = composing.get();
+            T node = step.get();
             depth--;
             return node;
         }

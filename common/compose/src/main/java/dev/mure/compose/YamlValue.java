@@ -12,142 +12,142 @@ import java.util.function.UnaryOperator;
  * A node of a YAML document, with its source location and its scalars as they were written. An accessor for the wrong
  * type throws an error with that location. A null node acts as an empty value of any type.
  */
-record YamlValue(SourceLocation place, Content content, Merging merging) {
-    static final YamlValue NOTHING = new YamlValue(SourceLocation.NONE, new Nothing(), Merging.USUAL);
+record YamlValue(SourceLocation location, Content content, MergeMode mergeMode) {
+    static final YamlValue NULL = new YamlValue(SourceLocation.NONE, new Null(), MergeMode.DEFAULT);
 
     sealed interface Content {}
 
-    record Nothing() implements Content {}
+    record Null() implements Content {}
 
     /**
      * A scalar.
      *
      * @param unquoted true if written without quotes, so that YAML may interpret it as a number
      */
-    record Text(String text, boolean bare) implements Content {}
+    record Scalar(String text, boolean unquoted) implements Content {}
 
-    record Items(List<YamlValue> items) implements Content {}
+    record Sequence(List<YamlValue> items) implements Content {}
 
-    record Entries(Map<String, YamlValue> entries) implements Content {}
+    record Mapping(Map<String, YamlValue> entries) implements Content {}
 
     /** Determines what happens to the value that an earlier file has at the same key. */
-    enum Merging {
-        USUAL, RESET, OVERRIDE
+    enum MergeMode {
+        DEFAULT, RESET, OVERRIDE
     }
 
     static YamlValue of(String text) {
-        return NOTHING.as(text);
+        return NULL.withContent(text);
     }
 
     static YamlValue of(List<YamlValue> items) {
-        return NOTHING.as(items);
+        return NULL.withContent(items);
     }
 
     static YamlValue of(Map<String, YamlValue> entries) {
-        return NOTHING.as(entries);
+        return NULL.withContent(entries);
     }
 
     /** Returns a value with different content at the same location. */
-    YamlValue as(Content other) {
-        return new YamlValue(place, other, merging);
+    YamlValue withContent(Content newContent) {
+        return new YamlValue(location, newContent, mergeMode);
     }
 
-    YamlValue as(String text) {
-        return as(new Text(text, false));
+    YamlValue withContent(String text) {
+        return withContent(new Scalar(text, false));
     }
 
-    YamlValue as(List<YamlValue> items) {
-        return as(new Items(items));
+    YamlValue withContent(List<YamlValue> items) {
+        return withContent(new Sequence(items));
     }
 
-    YamlValue as(Map<String, YamlValue> entries) {
-        return as(new Entries(entries));
+    YamlValue withContent(Map<String, YamlValue> entries) {
+        return withContent(new Mapping(entries));
     }
 
     /** Returns an unquoted scalar, such as a number or boolean, at the same location. */
-    YamlValue asBare(Object word) {
-        return as(new Text(word.toString(), true));
+    YamlValue withUnquoted(Object literal) {
+        return withContent(new Scalar(literal.toString(), true));
     }
 
-    YamlValue emptied() {
-        return as(NOTHING.content);
+    YamlValue withNull() {
+        return withContent(NULL.content);
     }
 
-    boolean isGiven() {
-        return !(content instanceof Nothing);
+    boolean isPresent() {
+        return !(content instanceof Null);
     }
 
-    boolean isText() {
-        return content instanceof Text;
+    boolean isScalar() {
+        return content instanceof Scalar;
     }
 
-    boolean isBare() {
-        return content instanceof Text text && text.bare();
+    boolean isUnquoted() {
+        return content instanceof Scalar text && text.unquoted();
     }
 
     boolean isList() {
-        return content instanceof Items;
+        return content instanceof Sequence;
     }
 
     boolean isMapping() {
-        return content instanceof Entries;
+        return content instanceof Mapping;
     }
 
     String text() {
         return switch (content) {
-            case Text text -> text.text();
-            case Nothing _ -> "";
-            case Items _ -> throw fault("expected one value, not a list");
-            case Entries _ -> throw fault("expected one value, not KEY: VALUE: put it in quotes if it is one");
+            case Scalar text -> text.text();
+            case Null _ -> "";
+            case Sequence _ -> throw error("expected one value, not a list");
+            case Mapping _ -> throw error("expected one value, not KEY: VALUE: put it in quotes if it is one");
         };
     }
 
-    String textOr(String otherwise) {
-        return text().isEmpty() ? otherwise : text();
+    String textOr(String fallback) {
+        return text().isEmpty() ? fallback : text();
     }
 
     /** Returns the list items. A single scalar counts as a list with one item. */
     List<YamlValue> items() {
         return switch (content) {
-            case Items list -> list.items();
-            case Nothing _ -> List.of();
-            case Text _ -> List.of(this);
-            case Entries _ -> throw fault("expected a list: begin each entry with \"- \"");
+            case Sequence list -> list.items();
+            case Null _ -> List.of();
+            case Scalar _ -> List.of(this);
+            case Mapping _ -> throw error("expected a list: begin each entry with \"- \"");
         };
     }
 
-    List<String> texts() {
+    List<String> strings() {
         return items().stream().map(YamlValue::text).toList();
     }
 
     Map<String, YamlValue> entries() {
         return switch (content) {
-            case Entries mapping -> mapping.entries();
-            case Nothing _ -> Map.of();
-            case Text _ -> throw fault("expected lines of KEY: VALUE, with a blank after the colon");
-            case Items _ -> throw fault("expected lines of KEY: VALUE, not a list");
+            case Mapping mapping -> mapping.entries();
+            case Null _ -> Map.of();
+            case Scalar _ -> throw error("expected lines of KEY: VALUE, with a blank after the colon");
+            case Sequence _ -> throw error("expected lines of KEY: VALUE, not a list");
         };
     }
 
     /** Returns the list items or mapping values; empty for a scalar or null. */
-    Collection<YamlValue> parts() {
+    Collection<YamlValue> children() {
         return isMapping() ? entries().values() : isList() ? items() : List.of();
     }
 
     YamlValue get(String key) {
         YamlValue value = entries().get(key);
-        return value == null ? new YamlValue(place.below(key, place.line()), NOTHING.content, Merging.USUAL) : value;
+        return value == null ? new YamlValue(location.child(key, location.line()), NULL.content, MergeMode.DEFAULT) : value;
     }
 
     boolean has(String key) {
-        return get(key).isGiven();
+        return get(key).isPresent();
     }
 
     /** Returns the value of a key, and throws if it is missing or empty. */
-    YamlValue required(String key) {
+    YamlValue getRequired(String key) {
         YamlValue value = get(key);
-        if (!value.isGiven() || (value.isText() && value.text().isEmpty())) {
-            throw value.fault("is missing: give it a value");
+        if (!value.isPresent() || (value.isScalar() && value.text().isEmpty())) {
+            throw value.error("is missing: give it a value");
         }
         return value;
     }
@@ -155,73 +155,73 @@ record YamlValue(SourceLocation place, Content content, Merging merging) {
     YamlValue with(String key, YamlValue value) {
         Map<String, YamlValue> entries = new LinkedHashMap<>(entries());
         entries.put(key, value);
-        return as(entries);
+        return withContent(entries);
     }
 
     YamlValue with(String key, String text) {
-        return with(key, get(key).as(text));
+        return with(key, get(key).withContent(text));
     }
 
     /** Sets the key, or removes it if the value is null, an empty list or an empty mapping. */
-    YamlValue withAny(String key, YamlValue value) {
-        return value.isText() || !value.parts().isEmpty() ? with(key, value) : without(key);
+    YamlValue withUnlessEmpty(String key, YamlValue value) {
+        return value.isScalar() || !value.children().isEmpty() ? with(key, value) : without(key);
     }
 
     YamlValue without(String key) {
         Map<String, YamlValue> entries = new LinkedHashMap<>(entries());
         entries.remove(key);
-        return as(entries);
+        return withContent(entries);
     }
 
     /**
      * Returns this value if it is a mapping, otherwise a mapping with this value under the key. Expands short forms
      * that consist of the main key's value alone.
      */
-    YamlValue orUnder(String key) {
-        return isMapping() ? this : as(Map.of(key, this));
+    YamlValue toMapping(String key) {
+        return isMapping() ? this : withContent(Map.of(key, this));
     }
 
     /** Transforms each item. Throws the errors of all items together. */
-    YamlValue mapItems(UnaryOperator<YamlValue> change) {
+    YamlValue mapItems(UnaryOperator<YamlValue> transform) {
         ErrorCollector errors = new ErrorCollector();
         List<YamlValue> items =
-                items().stream().flatMap(item -> errors.attempt(() -> change.apply(item)).stream()).toList();
+                items().stream().flatMap(item -> errors.attempt(() -> transform.apply(item)).stream()).toList();
         errors.throwIfAny();
-        return as(items);
+        return withContent(items);
     }
 
     /** Transforms each entry. Throws the errors of all entries together. */
-    YamlValue mapEntries(BiFunction<String, YamlValue, YamlValue> change) {
+    YamlValue mapEntries(BiFunction<String, YamlValue, YamlValue> transform) {
         ErrorCollector errors = new ErrorCollector();
         Map<String, YamlValue> entries = new LinkedHashMap<>();
-        entries().forEach((key, value) -> errors.run(() -> entries.put(key, change.apply(key, value))));
+        entries().forEach((key, value) -> errors.run(() -> entries.put(key, transform.apply(key, value))));
         errors.throwIfAny();
-        return as(entries);
+        return withContent(entries);
     }
 
     /** Transforms all scalars recursively, except mapping keys. */
-    YamlValue mapTexts(UnaryOperator<YamlValue> change) {
+    YamlValue mapScalars(UnaryOperator<YamlValue> transform) {
         return switch (content) {
-            case Nothing _ -> this;
-            case Text _ -> change.apply(this);
-            case Items _ -> mapItems(item -> item.mapTexts(change));
-            case Entries _ -> mapEntries((_, value) -> value.mapTexts(change));
+            case Null _ -> this;
+            case Scalar _ -> transform.apply(this);
+            case Sequence _ -> mapItems(item -> item.mapScalars(transform));
+            case Mapping _ -> mapEntries((_, value) -> value.mapScalars(transform));
         };
     }
 
     /** Returns the mapping with only the entries whose values match. */
-    YamlValue filter(Predicate<YamlValue> kept) {
+    YamlValue filter(Predicate<YamlValue> predicate) {
         Map<String, YamlValue> entries = new LinkedHashMap<>(entries());
-        entries.values().removeIf(kept.negate());
-        return as(entries);
+        entries.values().removeIf(predicate.negate());
+        return withContent(entries);
     }
 
-    ComposeException fault(String text) {
-        return place.fault(text);
+    ComposeException error(String text) {
+        return location.error(text);
     }
 
     /** Returns an error that quotes the value. Do not use it for values that may contain a secret. */
-    ComposeException invalid(String expected) {
-        return fault("invalid value " + InputQuoting.quoted(text()) + ": expected " + expected);
+    ComposeException invalidValue(String expected) {
+        return error("invalid value " + InputQuoting.quote(text()) + ": expected " + expected);
     }
 }

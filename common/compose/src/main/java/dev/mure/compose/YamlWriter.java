@@ -22,7 +22,7 @@ final class YamlWriter {
     private static final Pattern AMBIGUOUS = Pattern.compile(
             "(?i)|[-+.]?[0-9][-+0-9a-fotxz_.: ]*|[-+]?\\.(inf|nan)|y|n|yes|no|on|off|true|false|null|~|<<|=");
     /** Matches unusual line breaks and invisible characters, which survive a round trip only when escaped. */
-    private static final Pattern FRAGILE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}&&[^\\n\\t]]|\\A\\s");
+    private static final Pattern NEEDS_ESCAPING = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}&&[^\\n\\t]]|\\A\\s");
     private static final DumpSettings SETTINGS = DumpSettings.builder().setSchema(new CoreSchema())
             .setIndicatorIndent(2).setIndentWithIndicator(true).setSplitLines(false).build();
 
@@ -30,31 +30,31 @@ final class YamlWriter {
 
     static String write(YamlValue document) {
         Output output = new Output();
-        new Dump(SETTINGS).dumpNode(node(document), output);
+        new Dump(SETTINGS).dumpNode(toNode(document), output);
         return output.toString();
     }
 
-    private static Node node(YamlValue value) {
+    private static Node toNode(YamlValue value) {
         return switch (value.content()) {
-            case YamlValue.Nothing _ -> bare("null");
-            case YamlValue.Text text -> text.bare() ? bare(text.text()) : text(text.text());
-            case YamlValue.Items list ->
-                    new SequenceNode(Tag.SEQ, list.items().stream().map(YamlWriter::node).toList(), FlowStyle.BLOCK);
-            case YamlValue.Entries mapping -> new MappingNode(Tag.MAP, mapping.entries().entrySet().stream()
-                    .map(entry -> new NodeTuple(text(entry.getKey()), node(entry.getValue()))).toList(),
+            case YamlValue.Null _ -> unquotedNode("null");
+            case YamlValue.Scalar text -> text.unquoted() ? unquotedNode(text.text()) : stringNode(text.text());
+            case YamlValue.Sequence list ->
+                    new SequenceNode(Tag.SEQ, list.items().stream().map(YamlWriter::toNode).toList(), FlowStyle.BLOCK);
+            case YamlValue.Mapping mapping -> new MappingNode(Tag.MAP, mapping.entries().entrySet().stream()
+                    .map(entry -> new NodeTuple(stringNode(entry.getKey()), toNode(entry.getValue()))).toList(),
                     FlowStyle.BLOCK);
         };
     }
 
-    private static Node bare(String word) {
-        Tag tag = SETTINGS.getSchema().getScalarResolver().resolve(word, true);
+    private static Node unquotedNode(String literal) {
+        Tag tag = SETTINGS.getSchema().getScalarResolver().resolve(literal, true);
         return Set.of(Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.NULL).contains(tag)
-                ? new ScalarNode(tag, word, ScalarStyle.PLAIN)
-                : text(word);
+                ? new ScalarNode(tag, literal, ScalarStyle.PLAIN)
+                : stringNode(literal);
     }
 
-    private static Node text(String text) {
-        if (AMBIGUOUS.matcher(text).matches() || FRAGILE.matcher(text).find()) {
+    private static Node stringNode(String text) {
+        if (AMBIGUOUS.matcher(text).matches() || NEEDS_ESCAPING.matcher(text).find()) {
             return new ScalarNode(Tag.STR, text, ScalarStyle.DOUBLE_QUOTED);
         }
         return new ScalarNode(Tag.STR, text, text.contains("\n") ? ScalarStyle.LITERAL : ScalarStyle.PLAIN);

@@ -155,7 +155,7 @@ class ChecksTest {
     void placesAManagersRefusalOfAPort() {
         ComposeProject project = SampleStack.piped(WEB + "    ports:\n      - 80:80\n      - 81:80", directory, Map.of());
 
-        assertThat(project.placed("shop", "service shop_web: publish: port 81 is already in use"))
+        assertThat(project.addLocation("shop", "service shop_web: publish: port 81 is already in use"))
                 .isEqualTo("standard input:6: services.web.ports: port 81 is already in use");
     }
 

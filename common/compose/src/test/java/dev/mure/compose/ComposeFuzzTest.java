@@ -21,11 +21,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 @Tag("random")
 class ComposeFuzzTest {
-    private static final Fuzz FUZZ = Fuzz.refusing(ComposeException.class);
+    private static final Fuzz FUZZ = Fuzz.allowing(ComposeException.class);
 
     @Test
     void takesOrRefusesSpoiltFiles(@TempDir Path directory) throws IOException {
-        FUZZ.texts(texts(), yaml -> read(yaml, directory));
+        FUZZ.fuzzStrings(texts(), yaml -> read(yaml, directory));
     }
 
     /** Spoilt text is seldom YAML. Here it always is, with parts of other files in any place. */
@@ -38,14 +38,14 @@ class ComposeFuzzTest {
             Random random = Fuzz.random(run);
             YamlValue document = documents.get(random.nextInt(documents.size()));
             String earlier = random.nextBoolean() ? YamlWriter.write(document) + "---\n" : "";
-            FUZZ.texts(List.of(earlier + YamlWriter.write(mixed(document, parts, random))), 0,
+            FUZZ.fuzzStrings(List.of(earlier + YamlWriter.write(mixed(document, parts, random))), 0,
                     yaml -> read(yaml, directory));
         }
     }
 
     @Test
     void takesOrRefusesSpoiltVariables(@TempDir Path directory) throws IOException {
-        FUZZ.bytes(List.of(Files.readAllBytes(SampleStack.ROOT.resolve("compose/.env")),
+        FUZZ.fuzzBytes(List.of(Files.readAllBytes(SampleStack.ROOT.resolve("compose/.env")),
                 Files.readAllBytes(SampleStack.ROOT.resolve("docker/parts/app.env"))), bytes -> {
                     Files.write(directory.resolve("app.env"), bytes);
                     read("services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
@@ -75,7 +75,7 @@ class ComposeFuzzTest {
     }
 
     private static Stream<YamlValue> parts(YamlValue value) {
-        return Stream.concat(Stream.of(value), value.parts().stream().flatMap(ComposeFuzzTest::parts));
+        return Stream.concat(Stream.of(value), value.children().stream().flatMap(ComposeFuzzTest::parts));
     }
 
     private static YamlValue mixed(YamlValue value, List<YamlValue> parts, Random random) {

@@ -28,9 +28,9 @@ class ComposeProjectTest {
 
         assertThat(load(yaml, true).name()).contains("beside-too");
         assertThat(load(yaml, true, "first", "second").name()).contains("first-second-none");
-        assertThat(load(yaml, true).placed("shop", "service shop_web: a"))
+        assertThat(load(yaml, true).addLocation("shop", "service shop_web: a"))
                 .isEqualTo("app/compose.yml:3: service shop_web: a");
-        assertThat(load(yaml, true).placed("shop", "service shop_db: a")).isEqualTo("service shop_db: a");
+        assertThat(load(yaml, true).addLocation("shop", "service shop_db: a")).isEqualTo("service shop_db: a");
     }
 
     @Test

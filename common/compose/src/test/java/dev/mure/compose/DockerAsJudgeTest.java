@@ -59,7 +59,7 @@ class DockerAsJudgeTest {
                 "config", "-c", String.join(",", sample.files())));
         // It does not write dollar signs so that they can be read again.
         String escaped =
-                YamlWriter.write(Interpolation.escaped(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
+                YamlWriter.write(Interpolation.escape(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
         StackSpec judged = SampleStack.piped(escaped, sample.directory(), Map.of()).stack(SampleStack.STACK);
 
         assertThat(SampleStack.specs(sample.stack())).isEqualTo(SampleStack.specs(judged));

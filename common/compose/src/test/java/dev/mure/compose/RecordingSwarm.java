@@ -42,7 +42,7 @@ final class RecordingSwarm implements AutoCloseable {
         for (String json : services) {
             String complete = json.replace("{\"TargetPort\"", "{\"Protocol\":\"tcp\",\"TargetPort\"");
             stack.addServicesBuilder()
-                    .setSpec(SpecReader.service(JsonParser.parseString(complete).getAsJsonObject()).spec());
+                    .setSpec(SpecReader.readService(JsonParser.parseString(complete).getAsJsonObject()).spec());
         }
         return stack.build();
     }

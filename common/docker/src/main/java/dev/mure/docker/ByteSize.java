@@ -14,7 +14,7 @@ public final class ByteSize {
     public static final String EXPECTED = "a size in bytes or with a unit such as 512M or 2G";
 
     private static final String UNITS = "bkmgtp";
-    private static final int DIGITS = 4;
+    private static final int SIGNIFICANT_DIGITS = 4;
 
     private ByteSize() {}
 
@@ -33,7 +33,7 @@ public final class ByteSize {
             throw new IllegalArgumentException("no number");
         }
         BigDecimal bytes =
-                new BigDecimal(lower.substring(0, end)).multiply(BigDecimal.valueOf(unit(lower.substring(end))));
+                new BigDecimal(lower.substring(0, end)).multiply(BigDecimal.valueOf(parseUnit(lower.substring(end))));
         try {
             return bytes.setScale(0, RoundingMode.DOWN).longValueExact();
         } catch (ArithmeticException e) {
@@ -45,32 +45,32 @@ public final class ByteSize {
      * Formats a size with four significant digits, in the largest unit in which it is at least 1: {@code 50MiB},
      * {@code 23.54GiB}.
      */
-    public static String print(long bytes) {
+    public static String format(long bytes) {
         long unit = 1;
-        int position = 0;
-        while (bytes / unit >= 1024 && position < UNITS.length() - 1) {
+        int exponent = 0;
+        while (bytes / unit >= 1024 && exponent < UNITS.length() - 1) {
             unit *= 1024;
-            position++;
+            exponent++;
         }
-        String number = BigDecimal.valueOf(bytes).divide(BigDecimal.valueOf(unit), new MathContext(DIGITS))
+        String number = BigDecimal.valueOf(bytes).divide(BigDecimal.valueOf(unit), new MathContext(SIGNIFICANT_DIGITS))
                 .stripTrailingZeros().toPlainString();
-        return number + (position == 0 ? "B" : Character.toUpperCase(UNITS.charAt(position)) + "iB");
+        return number + (exponent == 0 ? "B" : Character.toUpperCase(UNITS.charAt(exponent)) + "iB");
     }
 
     private static boolean isPartOfNumber(char character) {
         return (character >= '0' && character <= '9') || character == '.';
     }
 
-    private static long unit(String text) {
+    private static long parseUnit(String text) {
         if (text.isEmpty()) {
             return 1;
         }
-        int position = UNITS.indexOf(text.charAt(0));
+        int exponent = UNITS.indexOf(text.charAt(0));
         boolean known = text.length() == 1
-                || (position > 0 && (text.substring(1).equals("b") || text.substring(1).equals("ib")));
-        if (position < 0 || !known) {
+                || (exponent > 0 && (text.substring(1).equals("b") || text.substring(1).equals("ib")));
+        if (exponent < 0 || !known) {
             throw new IllegalArgumentException("unknown unit: " + text);
         }
-        return 1L << (10 * position);
+        return 1L << (10 * exponent);
     }
 }

@@ -16,9 +16,9 @@ public final class Capabilities {
     private Capabilities() {}
 
     /** Returns the names in the form that specs use, sorted: {@code net_admin} becomes {@code CAP_NET_ADMIN}. */
-    public static Set<String> named(List<String> given) {
+    public static Set<String> normalize(List<String> rawNames) {
         Set<String> names = new TreeSet<>();
-        for (String text : given) {
+        for (String text : rawNames) {
             String name = text.strip().toUpperCase(Locale.ROOT);
             names.add(name.equals(ALL) || name.equals(RESET) || name.startsWith(PREFIX) ? name : PREFIX + name);
         }
@@ -26,7 +26,7 @@ public final class Capabilities {
     }
 
     /** Returns only {@code ALL} if it is among the names, otherwise the names unchanged. */
-    public static List<String> shortest(Set<String> names) {
+    public static List<String> collapseAll(Set<String> names) {
         return names.contains(ALL) ? List.of(ALL) : List.copyOf(names);
     }
 }

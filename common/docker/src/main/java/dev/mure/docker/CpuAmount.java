@@ -34,7 +34,7 @@ public final class CpuAmount {
     }
 
     /** Formats nano-CPUs as a number of CPUs, without trailing zeros. */
-    public static String print(long nanoCpus) {
+    public static String format(long nanoCpus) {
         return BigDecimal.valueOf(nanoCpus).movePointLeft(NANO_DIGITS).stripTrailingZeros().toPlainString();
     }
 }

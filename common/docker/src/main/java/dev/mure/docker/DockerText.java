@@ -16,7 +16,7 @@ import java.time.Instant;
 
 /** Formats schema values for users the way Docker does: lower-case enum names, ids, images and timestamps. */
 public final class DockerText {
-    private static final int SHORT_ID = 12;
+    private static final int SHORT_ID_LENGTH = 12;
 
     private DockerText() {}
 
@@ -135,17 +135,17 @@ public final class DockerText {
     }
 
     /** Capitalizes the first letter, as in tables. */
-    public static String capital(String word) {
+    public static String capitalize(String word) {
         return word.isEmpty() ? word : Character.toUpperCase(word.charAt(0)) + word.substring(1);
     }
 
     /** Returns the first twelve characters of an id. */
     public static String shortId(String id) {
-        return id.length() <= SHORT_ID ? id : id.substring(0, SHORT_ID);
+        return id.length() <= SHORT_ID_LENGTH ? id : id.substring(0, SHORT_ID_LENGTH);
     }
 
     /** Returns the image reference without its digest. */
-    public static String familiar(String image) {
+    public static String withoutDigest(String image) {
         int at = image.indexOf('@');
         return at < 0 ? image : image.substring(0, at);
     }
@@ -171,7 +171,7 @@ public final class DockerText {
     }
 
     /** Formats a timestamp in Docker's human-readable form: {@code 2026-11-23 02:07:10.5 +0000 utc}. */
-    public static String utc(Timestamp time) {
+    public static String formatUtc(Timestamp time) {
         String text = of(time);
         return text.substring(0, text.length() - 1).replace('T', ' ') + " +0000 utc";
     }

@@ -17,7 +17,7 @@ public final class EndpointDocument {
 
     public static TemplateObject of(ServiceView service, List<NetworkView> networks) {
         ServiceSpec spec = service.getSpec();
-        TemplateObject document = new TemplateObject().put("Spec", wanted(spec));
+        TemplateObject document = new TemplateObject().put("Spec", endpointSpec(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
         List<Object> addresses = new ArrayList<>();
         virtualIps(service.getId(), networks).forEach((network, address) -> addresses
@@ -40,7 +40,7 @@ public final class EndpointDocument {
     }
 
     /** Returns the endpoint as requested: Docker's {@code EndpointSpec}. */
-    public static TemplateObject wanted(ServiceSpec spec) {
+    public static TemplateObject endpointSpec(ServiceSpec spec) {
         TemplateObject document = new TemplateObject().put("Mode", mode(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
         if (spec.getEndpoint().hasShutdownDelay()) {
@@ -57,13 +57,13 @@ public final class EndpointDocument {
 
     private static List<Object> ports(ServiceSpec spec) {
         List<Object> documents = new ArrayList<>();
-        PortEntry.of(spec).forEach(port -> documents.add(port.document()));
+        PortEntry.of(spec).forEach(port -> documents.add(port.toDocument()));
         return documents;
     }
 
     private static void putUnlessEmpty(TemplateObject document, String name, List<Object> list) {
         if (list.isEmpty()) {
-            document.leaveOut(name, null);
+            document.putOmitted(name, null);
         } else {
             document.put(name, list);
         }

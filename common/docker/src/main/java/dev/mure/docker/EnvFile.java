@@ -44,7 +44,7 @@ public final class EnvFile {
             if (entry.startsWith("export ")) {
                 throw new InvalidLineException(i + 1, "KEY=VALUE without the word export");
             }
-            if (goesOnInNextLine(lines, i)) {
+            if (startsMultilineValue(lines, i)) {
                 throw new InvalidLineException(i + 1, "the whole value in one line, without quotes around it");
             }
             if (!isEntry(entry)) {
@@ -66,22 +66,22 @@ public final class EnvFile {
      * True if the value opens a quote that is closed at the end of a later line. A quote that is never closed is part
      * of the value, as in {@code 'tis}.
      */
-    private static boolean goesOnInNextLine(List<String> lines, int index) {
+    private static boolean startsMultilineValue(List<String> lines, int index) {
         String first = lines.get(index);
-        int value = first.indexOf('=') + 1;
-        char quote = value > 0 && value < first.length() ? first.charAt(value) : 0;
-        if ((quote != '"' && quote != '\'') || isEven(first, quote)) {
+        int valueStart = first.indexOf('=') + 1;
+        char quote = valueStart > 0 && valueStart < first.length() ? first.charAt(valueStart) : 0;
+        if ((quote != '"' && quote != '\'') || hasBalancedQuotes(first, quote)) {
             return false;
         }
         for (String line : lines.subList(index + 1, lines.size())) {
-            if (!isEven(line, quote)) {
+            if (!hasBalancedQuotes(line, quote)) {
                 return line.stripTrailing().endsWith(String.valueOf(quote));
             }
         }
         return false;
     }
 
-    private static boolean isEven(String line, char quote) {
+    private static boolean hasBalancedQuotes(String line, char quote) {
         boolean even = true;
         for (int i = 0; i < line.length(); i++) {
             even ^= line.charAt(i) == quote;

@@ -10,13 +10,13 @@ public final class FileDocument {
     private FileDocument() {}
 
     public static TemplateObject of(FileView file, FileKind kind) {
-        TemplateObject spec = new TemplateObject().put("Name", file.getName()).put("Labels", LabelJson.map(file.getLabelsList()));
+        TemplateObject spec = new TemplateObject().put("Name", file.getName()).put("Labels", LabelJson.toMap(file.getLabelsList()));
         if (kind == FileKind.FILE_KIND_CONFIG) {
             spec.put("Data", Base64.getEncoder().encodeToString(file.getData().toByteArray()));
         }
         TemplateObject templating = new TemplateObject().put("Name", file.getTemplateDriver());
         if (file.getTemplateDriver().isEmpty()) {
-            spec.leaveOutObject("Templating", templating);
+            spec.putOmittedObject("Templating", templating);
         } else {
             spec.put("Templating", templating);
         }

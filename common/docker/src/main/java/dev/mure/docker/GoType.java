@@ -20,20 +20,20 @@ import java.util.TreeMap;
  */
 record GoType(JsonElement zero, Decoder decoder) {
 
-    static final GoType TEXT = new GoType(new JsonPrimitive(""),
-            (json, path) -> new JsonPrimitive(JsonValues.text(json, path)));
+    static final GoType STRING = new GoType(new JsonPrimitive(""),
+            (json, path) -> new JsonPrimitive(JsonValues.string(json, path)));
     /** An enum value, normalized to lower case. */
-    static final GoType WORD = new GoType(new JsonPrimitive(""),
-            (json, path) -> new JsonPrimitive(JsonValues.text(json, path).toLowerCase(Locale.ROOT)));
+    static final GoType ENUM = new GoType(new JsonPrimitive(""),
+            (json, path) -> new JsonPrimitive(JsonValues.string(json, path).toLowerCase(Locale.ROOT)));
     static final GoType BYTES = new GoType(new JsonPrimitive(""), GoType::base64);
-    static final GoType FLAG = new GoType(new JsonPrimitive(false),
-            (json, path) -> new JsonPrimitive(JsonValues.truth(json, path)));
+    static final GoType BOOLEAN = new GoType(new JsonPrimitive(false),
+            (json, path) -> new JsonPrimitive(JsonValues.bool(json, path)));
     static final GoType NUMBER = new GoType(new JsonPrimitive(0L),
             (json, path) -> new JsonPrimitive(JsonValues.number(json, path, Long.MIN_VALUE, Long.MAX_VALUE)));
     static final GoType UNSIGNED = new GoType(new JsonPrimitive(0L),
             (json, path) -> new JsonPrimitive(JsonValues.number(json, path, 0, Long.MAX_VALUE)));
     static final GoType RATIO = new GoType(new JsonPrimitive(0L), GoType::ratio);
-    static final GoType TEXTS = listOf(TEXT);
+    static final GoType STRING_LIST = listOf(STRING);
     static final GoType LABELS = new GoType(new JsonObject(), GoType::labels);
 
     /** Normalizes a non-null value. */
@@ -42,7 +42,7 @@ record GoType(JsonElement zero, Decoder decoder) {
     }
 
     /** A field of a struct. */
-    record Field(String name, GoType type, Presence presence, JsonElement ifAbsent) {}
+    record Field(String name, GoType type, Presence presence, JsonElement defaultValue) {}
 
     /** Determines when a field is written. */
     enum Presence {
@@ -50,7 +50,7 @@ record GoType(JsonElement zero, Decoder decoder) {
     }
 
     /** Returns a field that is omitted when empty, like Go's {@code omitempty}. */
-    static Field value(String name, GoType type) {
+    static Field omitEmpty(String name, GoType type) {
         return new Field(name, type, Presence.UNLESS_EMPTY, JsonNull.INSTANCE);
     }
 
@@ -70,20 +70,20 @@ record GoType(JsonElement zero, Decoder decoder) {
     }
 
     /** Returns an enum field with a default for when no value was sent. */
-    static Field word(String name, String ifAbsent) {
-        return new Field(name, WORD, Presence.ALWAYS, new JsonPrimitive(ifAbsent));
+    static Field enumWithDefault(String name, String defaultValue) {
+        return new Field(name, ENUM, Presence.ALWAYS, new JsonPrimitive(defaultValue));
     }
 
     /** Returns an unsigned number field with an explicit default, because its absence does not mean 0. */
-    static Field number(String name, long ifAbsent) {
-        return new Field(name, UNSIGNED, Presence.ALWAYS, new JsonPrimitive(ifAbsent));
+    static Field numberWithDefault(String name, long defaultValue) {
+        return new Field(name, UNSIGNED, Presence.ALWAYS, new JsonPrimitive(defaultValue));
     }
 
     static GoType listOf(GoType element) {
         return new GoType(new JsonArray(), (json, path) -> {
             JsonArray list = new JsonArray();
-            for (JsonElement one : JsonValues.array(json, path)) {
-                list.add(element.normalize(one, path));
+            for (JsonElement item : JsonValues.array(json, path)) {
+                list.add(element.normalize(item, path));
             }
             return list;
         });
@@ -92,11 +92,11 @@ record GoType(JsonElement zero, Decoder decoder) {
     static GoType struct(Field... declared) {
         List<Field> fields = List.of(declared);
         return new GoType(new JsonObject(), (json, path) -> {
-            Map<String, JsonElement> given = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-            given.putAll(JsonValues.object(json, path).asMap());
+            Map<String, JsonElement> input = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+            input.putAll(JsonValues.object(json, path).asMap());
             JsonObject object = new JsonObject();
             for (Field field : fields) {
-                write(object, field, given.getOrDefault(field.name, JsonNull.INSTANCE),
+                write(object, field, input.getOrDefault(field.name, JsonNull.INSTANCE),
                         path.isEmpty() ? field.name : path + '.' + field.name);
             }
             return object;
@@ -107,17 +107,17 @@ record GoType(JsonElement zero, Decoder decoder) {
         return decoder.decode(json.isJsonNull() ? zero : json, path);
     }
 
-    private static void write(JsonObject object, Field field, JsonElement given, String path)
+    private static void write(JsonObject object, Field field, JsonElement input, String path)
             throws InvalidFieldException {
-        boolean absent = given.isJsonNull() || (field.type.equals(WORD) && given.equals(WORD.zero));
-        JsonElement json = absent ? field.ifAbsent : given;
+        boolean absent = input.isJsonNull() || (field.type.equals(ENUM) && input.equals(ENUM.zero));
+        JsonElement json = absent ? field.defaultValue : input;
         JsonElement value = json.isJsonNull() ? json : field.type.normalize(json, path);
-        boolean written = switch (field.presence) {
+        boolean include = switch (field.presence) {
             case UNLESS_EMPTY -> !absent && !value.equals(field.type.zero);
             case IF_SET -> !absent;
             case ALWAYS -> true;
         };
-        if (written) {
+        if (include) {
             object.add(field.name, value);
         }
     }
@@ -143,7 +143,7 @@ record GoType(JsonElement zero, Decoder decoder) {
     private static JsonElement base64(JsonElement json, String path) throws InvalidFieldException {
         try {
             return new JsonPrimitive(
-                    Base64.getEncoder().encodeToString(Base64.getDecoder().decode(JsonValues.text(json, path))));
+                    Base64.getEncoder().encodeToString(Base64.getDecoder().decode(JsonValues.string(json, path))));
         } catch (IllegalArgumentException e) {
             throw new InvalidFieldException(path, "base64");
         }

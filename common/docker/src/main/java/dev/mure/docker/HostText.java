@@ -10,9 +10,9 @@ public final class HostText {
     private HostText() {}
 
     /** Converts a line of the hosts file to the user's notation. */
-    public static String print(String line) {
-        int blank = line.indexOf(' ');
-        return line.substring(blank + 1) + ':' + line.substring(0, Math.max(0, blank));
+    public static String format(String line) {
+        int space = line.indexOf(' ');
+        return line.substring(space + 1) + ':' + line.substring(0, Math.max(0, space));
     }
 
     /** Converts the user's notation to a line of the hosts file. */
@@ -25,11 +25,11 @@ public final class HostText {
 
     /** Like {@link #parse}, but allows several names before the address: {@code db db.example:10.0.0.5}. */
     public static String parseWithAliases(String host) {
-        int end = host.indexOf('=') > 0 ? host.indexOf('=') : host.indexOf(':');
-        String address = end < 0 ? "" : host.substring(end + 1).replaceAll("^\\[(.*)]$", "$1");
-        if (end <= 0 || address.isEmpty() || address.indexOf(' ') >= 0) {
+        int separator = host.indexOf('=') > 0 ? host.indexOf('=') : host.indexOf(':');
+        String address = separator < 0 ? "" : host.substring(separator + 1).replaceAll("^\\[(.*)]$", "$1");
+        if (separator <= 0 || address.isEmpty() || address.indexOf(' ') >= 0) {
             throw new InvalidTextException(EXPECTED);
         }
-        return address + ' ' + host.substring(0, end);
+        return address + ' ' + host.substring(0, separator);
     }
 }

@@ -5,7 +5,7 @@ public final class InvalidFieldException extends Exception {
 
     private static final long serialVersionUID = 1;
 
-    public InvalidFieldException(String field, String wanted) {
-        super(field + ": expected " + wanted);
+    public InvalidFieldException(String field, String expected) {
+        super(field + ": expected " + expected);
     }
 }

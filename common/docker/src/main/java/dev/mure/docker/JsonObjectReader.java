@@ -26,12 +26,12 @@ public record JsonObjectReader(JsonObject json) {
         return !get(name).isJsonNull();
     }
 
-    public String text(String name) throws InvalidFieldException {
-        return has(name) ? JsonValues.text(get(name), name) : "";
+    public String string(String name) throws InvalidFieldException {
+        return has(name) ? JsonValues.string(get(name), name) : "";
     }
 
     public boolean isTrue(String name) throws InvalidFieldException {
-        return has(name) && JsonValues.truth(get(name), name);
+        return has(name) && JsonValues.bool(get(name), name);
     }
 
     /** Returns a non-negative integer; 0 if the key is absent. */

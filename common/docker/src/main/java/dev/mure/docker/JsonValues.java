@@ -37,23 +37,23 @@ final class JsonValues {
         throw new InvalidFieldException(path, "a list");
     }
 
-    static String text(JsonElement json, String path) throws InvalidFieldException {
-        if (json instanceof JsonPrimitive text && text.isString()) {
-            return text.getAsString();
+    static String string(JsonElement json, String path) throws InvalidFieldException {
+        if (json instanceof JsonPrimitive primitive && primitive.isString()) {
+            return primitive.getAsString();
         }
         throw new InvalidFieldException(path, "a text");
     }
 
-    static long number(JsonElement json, String path, long least, long most) throws InvalidFieldException {
+    static long number(JsonElement json, String path, long min, long max) throws InvalidFieldException {
         try {
             long number = decimal(json, path).longValueExact();
-            if (number >= least && number <= most) {
+            if (number >= min && number <= max) {
                 return number;
             }
         } catch (ArithmeticException e) {
             // Reported below like any other out-of-range number.
         }
-        throw new InvalidFieldException(path, "a whole number from " + least + " to " + most);
+        throw new InvalidFieldException(path, "a whole number from " + min + " to " + max);
     }
 
     static BigDecimal decimal(JsonElement json, String path) throws InvalidFieldException {
@@ -63,9 +63,9 @@ final class JsonValues {
         throw new InvalidFieldException(path, "a number");
     }
 
-    static boolean truth(JsonElement json, String path) throws InvalidFieldException {
-        if (json instanceof JsonPrimitive truth && truth.isBoolean()) {
-            return truth.getAsBoolean();
+    static boolean bool(JsonElement json, String path) throws InvalidFieldException {
+        if (json instanceof JsonPrimitive primitive && primitive.isBoolean()) {
+            return primitive.getAsBoolean();
         }
         throw new InvalidFieldException(path, "true or false");
     }
@@ -74,25 +74,25 @@ final class JsonValues {
     static List<Label> labels(JsonElement json, String path) throws InvalidFieldException {
         List<Label> labels = new ArrayList<>();
         for (Map.Entry<String, JsonElement> label : new TreeMap<>(object(json, path).asMap()).entrySet()) {
-            String value = label.getValue().isJsonNull() ? "" : text(label.getValue(), path);
+            String value = label.getValue().isJsonNull() ? "" : string(label.getValue(), path);
             labels.add(Label.newBuilder().setKey(label.getKey()).setValue(value).build());
         }
         return labels;
     }
 
     /** Converts an object to maps, lists and plain values. */
-    static Map<String, @Nullable Object> tree(JsonObject object) {
-        Map<String, @Nullable Object> tree = new LinkedHashMap<>();
-        object.asMap().forEach((key, value) -> tree.put(key, plain(value)));
-        return tree;
+    static Map<String, @Nullable Object> toMap(JsonObject object) {
+        Map<String, @Nullable Object> map = new LinkedHashMap<>();
+        object.asMap().forEach((key, value) -> map.put(key, toPlainValue(value)));
+        return map;
     }
 
-    private static @Nullable Object plain(JsonElement json) {
+    private static @Nullable Object toPlainValue(JsonElement json) {
         return switch (json) {
-            case JsonObject object -> tree(object);
+            case JsonObject object -> toMap(object);
             case JsonArray array -> {
                 List<@Nullable Object> list = new ArrayList<>();
-                array.forEach(element -> list.add(plain(element)));
+                array.forEach(element -> list.add(toPlainValue(element)));
                 yield list;
             }
             case JsonPrimitive value when value.isString() -> value.getAsString();

@@ -9,7 +9,7 @@ import java.util.Map;
 final class LabelJson {
     private LabelJson() {}
 
-    static Map<String, Object> map(List<Label> labels) {
+    static Map<String, Object> toMap(List<Label> labels) {
         Map<String, Object> map = new LinkedHashMap<>();
         for (Label label : labels) {
             map.put(label.getKey(), label.getValue());

@@ -11,11 +11,11 @@ public final class NameSuggestion {
 
     public static @Nullable String of(String typed, Collection<String> names) {
         String nearest = null;
-        int least = MAX_DISTANCE + 1;
+        int minDistance = MAX_DISTANCE + 1;
         for (String name : names) {
-            int distance = Math.abs(typed.length() - name.length()) < least ? distance(typed, name) : least;
-            if (distance < least && distance < name.length()) {
-                least = distance;
+            int distance = Math.abs(typed.length() - name.length()) < minDistance ? distance(typed, name) : minDistance;
+            if (distance < minDistance && distance < name.length()) {
+                minDistance = distance;
                 nearest = name;
             }
         }

@@ -31,7 +31,7 @@ public final class NetworkDocument {
     }
 
     /** Builds the document without the address settings that a Docker client sent but that have no effect. */
-    public static TemplateObject inEffect(NetworkView view, boolean services) {
+    public static TemplateObject effective(NetworkView view, boolean services) {
         return of(view, services, SentAddressing.getDefaultInstance());
     }
 
@@ -40,14 +40,14 @@ public final class NetworkDocument {
         Network network = object.getNetwork();
         Timestamp created = object.getMeta().getCreatedAt();
         Pool pool = new Pool(network.getSubnet(), sent.getIpRange(), sent.getGateway(),
-                LabelJson.map(sent.getAuxiliaryAddressesList()));
+                LabelJson.toMap(sent.getAuxiliaryAddressesList()));
         TemplateObject document = new OverlayDescription(object.getId(), object.getName(),
                 Instant.ofEpochSecond(created.getSeconds(), created.getNanos()), pool, network.getInternal(),
-                network.getAttachable(), LabelJson.map(network.getOptionsList()), LabelJson.map(object.getLabelsList()))
+                network.getAttachable(), LabelJson.toMap(network.getOptionsList()), LabelJson.toMap(object.getLabelsList()))
                 .toDocument();
         return services
                 ? document.put("Services", services(view.getServicesList()))
-                : document.leaveOut("Services", null);
+                : document.putOmitted("Services", null);
     }
 
     private static Map<String, Object> services(List<NetworkService> services) {

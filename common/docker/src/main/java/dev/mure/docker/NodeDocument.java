@@ -28,12 +28,12 @@ public final class NodeDocument {
         if (node.hasManager()) {
             document.put("ManagerStatus", managerStatus(view));
         } else {
-            document.leaveOutObject("ManagerStatus", managerStatus(view));
+            document.putOmittedObject("ManagerStatus", managerStatus(view));
         }
         if (node.getMeshNumber() > 0 || node.getDescription().hasNetworks()) {
             document.put("Networks", networks(node));
         } else {
-            document.leaveOutObject("Networks", networks(node));
+            document.putOmittedObject("Networks", networks(node));
         }
         return document;
     }
@@ -41,7 +41,7 @@ public final class NodeDocument {
     private static TemplateObject spec(Node node) {
         TemplateObject document = new TemplateObject();
         document.put("Name", node.getName());
-        document.put("Labels", LabelJson.map(node.getLabelsList()));
+        document.put("Labels", LabelJson.toMap(node.getLabelsList()));
         document.put("Role", isManager(node) ? "manager" : "worker");
         document.put("Availability", DockerText.of(node.getAvailability()));
         return document;
@@ -66,20 +66,20 @@ public final class NodeDocument {
         TemplateObject engine = new TemplateObject();
         engine.put("EngineVersion", description.getEngineVersion());
         if (description.getEngineLabelsCount() > 0) {
-            engine.put("Labels", LabelJson.map(description.getEngineLabelsList()));
+            engine.put("Labels", LabelJson.toMap(description.getEngineLabelsList()));
         } else {
-            engine.leaveOut("Labels", LabelJson.map(List.of()));
+            engine.putOmitted("Labels", LabelJson.toMap(List.of()));
         }
         engine.put("Runtime", description.getRuntime());
         if (description.getMureVersion().isEmpty()) {
-            engine.leaveOut("MureVersion", "");
+            engine.putOmitted("MureVersion", "");
         } else {
             engine.put("MureVersion", description.getMureVersion());
         }
         if (description.getImageCleanupPercent() > 0) {
             engine.put("ImageCleanupPercent", description.getImageCleanupPercent());
         } else {
-            engine.leaveOut("ImageCleanupPercent", 0);
+            engine.putOmitted("ImageCleanupPercent", 0);
         }
         putUnlessEmpty(engine, "Unsupported", description.getUnsupportedList());
         putUnlessEmpty(engine, "Ignored", description.getIgnoredList());
@@ -89,7 +89,7 @@ public final class NodeDocument {
         document.put("Resources", resources);
         document.put("Engine", engine);
         if (description.getTrafficAddress().isEmpty()) {
-            document.leaveOut("TrafficAddress", "");
+            document.putOmitted("TrafficAddress", "");
         } else {
             document.put("TrafficAddress", description.getTrafficAddress());
         }
@@ -99,7 +99,7 @@ public final class NodeDocument {
                     .put("Reason", port.getReason()));
         }
         if (closed.isEmpty()) {
-            document.leaveOut("ClosedPorts", null);
+            document.putOmitted("ClosedPorts", null);
         } else {
             document.put("ClosedPorts", closed);
         }
@@ -109,7 +109,7 @@ public final class NodeDocument {
     /** Adds a list of service fields that the runtime does not support or ignores. */
     private static void putUnlessEmpty(TemplateObject document, String key, List<String> fields) {
         if (fields.isEmpty()) {
-            document.leaveOut(key, null);
+            document.putOmitted(key, null);
         } else {
             document.put(key, new ArrayList<>(fields));
         }
@@ -121,7 +121,7 @@ public final class NodeDocument {
         if (!node.getMessage().isEmpty()) {
             document.put("Message", node.getMessage());
         } else {
-            document.leaveOut("Message", "");
+            document.putOmitted("Message", "");
         }
         return document;
     }
@@ -133,17 +133,17 @@ public final class NodeDocument {
     private static TemplateObject networks(Node node) {
         TemplateObject document = new TemplateObject().put("MeshNumber", node.getMeshNumber());
         NetworkMembership membership = node.getDescription().getNetworks();
-        String trouble = membership.getTrouble().isEmpty() ? detour(membership) : membership.getTrouble();
-        return trouble.isEmpty() ? document.leaveOut("Trouble", "") : document.put("Trouble", trouble);
+        String problem = membership.getTrouble().isEmpty() ? conflictingRoute(membership) : membership.getTrouble();
+        return problem.isEmpty() ? document.putOmitted("Trouble", "") : document.put("Trouble", problem);
     }
 
     /** Describes the host route that cuts the node's tasks off from other nodes; empty if there is none. */
-    public static String detour(NetworkMembership membership) {
+    public static String conflictingRoute(NetworkMembership membership) {
         return membership.getRangesList()
                 .stream()
                 .filter(MachineRange::getInFront)
                 .findFirst()
-                .map(way -> way.getSubnet() + " (" + way.getInterface() + ") takes what is meant for other nodes")
+                .map(route -> route.getSubnet() + " (" + route.getInterface() + ") takes what is meant for other nodes")
                 .orElse("");
     }
 
@@ -152,7 +152,7 @@ public final class NodeDocument {
         if (view.getLeader()) {
             document.put("Leader", true);
         } else {
-            document.leaveOut("Leader", false);
+            document.putOmitted("Leader", false);
         }
         document.put("Reachability", view.getLeader() || view.getReachable() ? "reachable" : "unreachable");
         document.put("Addr", view.getNode().getManager().getGrpcAddress());

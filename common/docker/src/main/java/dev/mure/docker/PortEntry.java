@@ -19,7 +19,7 @@ import java.util.List;
  * @param onlyAt as in {@link IngressPort}
  * @param clientAddressKept as in {@link IngressPort}
  */
-public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int target, int published, String onlyAt,
+public record PortEntry(boolean ingress, PortConfig.Protocol protocol, int target, int published, String onlyAt,
         boolean clientAddressKept) {
 
     /** Returns all ports of a spec. */
@@ -41,10 +41,10 @@ public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int ta
         spec.getTaskBuilder().clearPorts();
         EndpointSpec.Builder endpoint = spec.getEndpoint().toBuilder().clearPorts();
         for (PortEntry port : ports) {
-            if (port.everywhere) {
-                endpoint.addPorts(port.onEveryNode());
+            if (port.ingress) {
+                endpoint.addPorts(port.toIngressPort());
             } else {
-                spec.getTaskBuilder().addPorts(port.onTaskNodes());
+                spec.getTaskBuilder().addPorts(port.toHostPort());
             }
         }
         if (endpoint.getPortsCount() > 0 || spec.hasEndpoint()) {
@@ -53,26 +53,26 @@ public record PortEntry(boolean everywhere, PortConfig.Protocol protocol, int ta
     }
 
     /** Returns the same port with the given publish mode. */
-    public PortEntry withMode(boolean onEveryNode) {
-        return new PortEntry(onEveryNode, protocol, target, published, onlyAt, clientAddressKept);
+    public PortEntry withMode(boolean ingressMode) {
+        return new PortEntry(ingressMode, protocol, target, published, onlyAt, clientAddressKept);
     }
 
     /** Returns Docker's name for the publish mode. */
     public String mode() {
-        return everywhere ? "ingress" : "host";
+        return ingress ? "ingress" : "host";
     }
 
     /** Returns the port in Docker's JSON format. */
-    TemplateObject document() {
-        return everywhere ? SpecDocument.of(onEveryNode()).put("PublishMode", mode()) : SpecDocument.of(onTaskNodes());
+    TemplateObject toDocument() {
+        return ingress ? SpecDocument.of(toIngressPort()).put("PublishMode", mode()) : SpecDocument.of(toHostPort());
     }
 
-    private IngressPort onEveryNode() {
+    private IngressPort toIngressPort() {
         return IngressPort.newBuilder().setProtocol(protocol).setTargetPort(target).setPublishedPort(published)
                 .setOnlyAt(onlyAt).setClientAddressKept(clientAddressKept).build();
     }
 
-    private PortConfig onTaskNodes() {
+    private PortConfig toHostPort() {
         return PortConfig.newBuilder().setProtocol(protocol).setTargetPort(target).setPublishedPort(published)
                 .setMode(PortConfig.PublishMode.HOST).build();
     }

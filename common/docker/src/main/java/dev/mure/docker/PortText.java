@@ -9,96 +9,96 @@ public final class PortText {
     private static final int MAX_PORT = 65_535;
     private static final String EXPECTED = "8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of"
             + " mode=host, protocol=udp, only-at=ADDRESS, client-address=kept";
-    private static final String NUMBERS = "port numbers from 1 to " + MAX_PORT;
+    private static final String EXPECTED_NUMBERS = "port numbers from 1 to " + MAX_PORT;
 
     private PortText() {}
 
     /** Parses either form. The short form may denote several ports: {@code 8000-8002:8000-8002}. */
     public static List<PortEntry> parse(String text) {
-        return text.indexOf('=') < 0 ? shortForm(text) : List.of(longForm(text));
+        return text.indexOf('=') < 0 ? parseShortForm(text) : List.of(parseLongForm(text));
     }
 
     /** Parses {@code [ADDRESS:][PUBLISHED:]TARGET[/PROTOCOL]}; an IPv6 address is enclosed in brackets. */
-    private static List<PortEntry> shortForm(String text) {
+    private static List<PortEntry> parseShortForm(String text) {
         int slash = text.indexOf('/');
         PortConfig.Protocol protocol = slash < 0
                 ? PortConfig.Protocol.TCP
-                : protocol(text.substring(slash + 1), "protocol tcp or udp");
+                : parseProtocol(text.substring(slash + 1), "protocol tcp or udp");
         String ports = slash < 0 ? text : text.substring(0, slash);
         int last = ports.lastIndexOf(':');
         int first = last < 0 ? -1 : ports.lastIndexOf(':', last - 1);
-        String where = first < 0 ? "" : ports.substring(0, first);
-        if (where.startsWith("[") && where.endsWith("]")) {
-            where = where.substring(1, where.length() - 1);
-        } else if (where.indexOf(':') >= 0 || first == 0) {
+        String address = first < 0 ? "" : ports.substring(0, first);
+        if (address.startsWith("[") && address.endsWith("]")) {
+            address = address.substring(1, address.length() - 1);
+        } else if (address.indexOf(':') >= 0 || first == 0) {
             throw new InvalidTextException(EXPECTED);
         }
-        int[] targets = range(ports.substring(last + 1));
+        int[] targetRange = parseRange(ports.substring(last + 1));
         String published = last < 0 ? "" : ports.substring(first + 1, last);
-        int[] numbers = published.isEmpty() ? new int[]{0, targets[1] - targets[0]} : range(published);
-        int count = numbers[1] - numbers[0];
-        boolean oneTarget = targets[0] == targets[1];
-        if (!oneTarget && count != targets[1] - targets[0]) {
+        int[] publishedRange = published.isEmpty() ? new int[]{0, targetRange[1] - targetRange[0]} : parseRange(published);
+        int count = publishedRange[1] - publishedRange[0];
+        boolean singleTarget = targetRange[0] == targetRange[1];
+        if (!singleTarget && count != targetRange[1] - targetRange[0]) {
             throw new InvalidTextException("as many published ports as ports of the task");
         }
-        List<PortEntry> all = new ArrayList<>();
+        List<PortEntry> entries = new ArrayList<>();
         for (int i = 0; i <= count; i++) {
-            all.add(new PortEntry(true, protocol, oneTarget ? targets[0] : targets[0] + i,
-                    published.isEmpty() ? 0 : numbers[0] + i, where, false));
+            entries.add(new PortEntry(true, protocol, singleTarget ? targetRange[0] : targetRange[0] + i,
+                    published.isEmpty() ? 0 : publishedRange[0] + i, address, false));
         }
-        return all;
+        return entries;
     }
 
-    private static PortEntry longForm(String text) {
-        boolean everywhere = true;
+    private static PortEntry parseLongForm(String text) {
+        boolean ingress = true;
         PortConfig.Protocol protocol = PortConfig.Protocol.TCP;
         int target = 0;
         int published = 0;
         String onlyAt = "";
         boolean clientAddressKept = false;
-        for (String field : fields(text)) {
+        for (String field : splitFields(text)) {
             int equals = field.indexOf('=');
             String key = equals < 0 ? field : field.substring(0, equals);
             String value = equals < 0 ? "" : field.substring(equals + 1);
             switch (key) {
-                case "mode" -> everywhere = choice(value, "ingress", "host");
-                case "target" -> target = number(value, NUMBERS);
-                case "published" -> published = number(value, NUMBERS);
-                case "protocol" -> protocol = protocol(value, "protocol=tcp or protocol=udp");
+                case "mode" -> ingress = parseChoice(value, "ingress", "host");
+                case "target" -> target = parsePort(value, EXPECTED_NUMBERS);
+                case "published" -> published = parsePort(value, EXPECTED_NUMBERS);
+                case "protocol" -> protocol = parseProtocol(value, "protocol=tcp or protocol=udp");
                 case "only-at" -> onlyAt = value;
-                case "client-address" -> clientAddressKept = choice(value, "kept", "kept");
+                case "client-address" -> clientAddressKept = parseChoice(value, "kept", "kept");
                 default -> throw new InvalidTextException(EXPECTED);
             }
         }
         if (target == 0) {
             throw new InvalidTextException(EXPECTED);
         }
-        if (!everywhere && (clientAddressKept || !onlyAt.isEmpty())) {
+        if (!ingress && (clientAddressKept || !onlyAt.isEmpty())) {
             throw new InvalidTextException("only-at and client-address with mode=ingress only");
         }
-        return new PortEntry(everywhere, protocol, target, published, onlyAt, clientAddressKept);
+        return new PortEntry(ingress, protocol, target, published, onlyAt, clientAddressKept);
     }
 
     /** Returns true for {@code trueValue} and false for {@code falseValue}; rejects any other value. */
-    private static boolean choice(String value, String yes, String no) {
-        if (!value.equals(yes) && !value.equals(no)) {
+    private static boolean parseChoice(String value, String trueValue, String falseValue) {
+        if (!value.equals(trueValue) && !value.equals(falseValue)) {
             throw new InvalidTextException(EXPECTED);
         }
-        return value.equals(yes);
+        return value.equals(trueValue);
     }
 
     /** Returns the first and last port of a range. */
-    private static int[] range(String range) {
+    private static int[] parseRange(String range) {
         int dash = range.indexOf('-');
-        int first = number(dash < 0 ? range : range.substring(0, dash), EXPECTED);
-        int last = dash < 0 ? first : number(range.substring(dash + 1), EXPECTED);
+        int first = parsePort(dash < 0 ? range : range.substring(0, dash), EXPECTED);
+        int last = dash < 0 ? first : parsePort(range.substring(dash + 1), EXPECTED);
         if (last < first) {
             throw new InvalidTextException(EXPECTED);
         }
         return new int[]{first, last};
     }
 
-    public static int number(String value, String expected) {
+    public static int parsePort(String value, String expected) {
         try {
             int port = Integer.parseInt(value);
             if (port >= 1 && port <= MAX_PORT) {
@@ -110,7 +110,7 @@ public final class PortText {
         throw new InvalidTextException(expected);
     }
 
-    public static PortConfig.Protocol protocol(String value, String expected) {
+    public static PortConfig.Protocol parseProtocol(String value, String expected) {
         return switch (value) {
             case "tcp" -> PortConfig.Protocol.TCP;
             case "udp" -> PortConfig.Protocol.UDP;
@@ -118,7 +118,7 @@ public final class PortText {
         };
     }
 
-    private static List<String> fields(String text) {
+    private static List<String> splitFields(String text) {
         List<String> fields = new ArrayList<>();
         int from = 0;
         for (int comma = text.indexOf(','); comma >= 0; comma = text.indexOf(',', from)) {

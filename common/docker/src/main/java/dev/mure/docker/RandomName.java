@@ -22,7 +22,7 @@ public final class RandomName {
 
     private RandomName() {}
 
-    public static String make(RandomGenerator random) {
+    public static String generate(RandomGenerator random) {
         return ADJECTIVES[random.nextInt(ADJECTIVES.length)] + "-" + ANIMALS[random.nextInt(ANIMALS.length)] + "-"
                 + (100 + random.nextInt(900));
     }

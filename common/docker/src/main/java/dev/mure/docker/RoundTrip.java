@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
  */
 public final class RoundTrip {
 
-    private static final int WHOLE = 100;
-    private static final int READABLE = 0444;
+    private static final int HUNDRED_PERCENT = 100;
+    private static final int DEFAULT_MODE = 0444;
 
     private RoundTrip() {}
 
@@ -32,43 +32,43 @@ public final class RoundTrip {
      *
      * @param slots the service's current number of slots, used to convert percentages to counts
      */
-    public static ServiceSpec shown(ServiceSpec stored, int slots) {
+    public static ServiceSpec toDocker(ServiceSpec stored, int slots) {
         ServiceSpec.Builder shown = stored.toBuilder();
-        express(shown, slots);
+        reduce(shown, slots);
         return shown.build();
     }
 
-    private static void express(Message.Builder message, int slots) {
+    private static void reduce(Message.Builder message, int slots) {
         for (FieldDescriptor field : message.getAllFields().keySet()) {
-            if (isLackingInDocker(field)) {
+            if (isUnknownToDocker(field)) {
                 message.clearField(field);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                expressParts(message, field, slots);
+                reduceNested(message, field, slots);
             }
         }
         if (message instanceof SecretReference.Builder secret && !secret.hasFile()) {
             // The secret is only exposed as a variable, but clients treat a secret without a file as an error.
             secret.setFile(
-                    FileTarget.newBuilder().setName(secret.getSecretName()).setUid("0").setGid("0").setMode(READABLE));
+                    FileTarget.newBuilder().setName(secret.getSecretName()).setUid("0").setGid("0").setMode(DEFAULT_MODE));
         }
     }
 
-    private static void expressParts(Message.Builder message, FieldDescriptor field, int slots) {
+    private static void reduceNested(Message.Builder message, FieldDescriptor field, int slots) {
         if (!field.isRepeated()) {
-            message.setField(field, express((Message) message.getField(field), slots));
+            message.setField(field, reduce((Message) message.getField(field), slots));
             return;
         }
         for (int i = 0; i < message.getRepeatedFieldCount(field); i++) {
-            message.setRepeatedField(field, i, express((Message) message.getRepeatedField(field, i), slots));
+            message.setRepeatedField(field, i, reduce((Message) message.getRepeatedField(field, i), slots));
         }
     }
 
-    private static Message express(Message part, int slots) {
-        if (part instanceof Share share && share.getKindCase() == Share.KindCase.PERCENT) {
-            return Share.newBuilder().setCount(Math.max(1, Math.ceilDiv(share.getPercent() * slots, WHOLE))).build();
+    private static Message reduce(Message nested, int slots) {
+        if (nested instanceof Share share && share.getKindCase() == Share.KindCase.PERCENT) {
+            return Share.newBuilder().setCount(Math.max(1, Math.ceilDiv(share.getPercent() * slots, HUNDRED_PERCENT))).build();
         }
-        Message.Builder shown = part.toBuilder();
-        express(shown, slots);
+        Message.Builder shown = nested.toBuilder();
+        reduce(shown, slots);
         return shown.build();
     }
 
@@ -77,21 +77,21 @@ public final class RoundTrip {
      *
      * @param shown the result of {@link #toDocker} for the stored spec
      */
-    public static ServiceSpec returned(ServiceSpec stored, ServiceSpec shown, ServiceSpec sent) {
-        ServiceSpec.Builder meant = sent.toBuilder();
-        restore(meant, stored, shown);
-        return meant.build();
+    public static ServiceSpec fromDocker(ServiceSpec stored, ServiceSpec shown, ServiceSpec sent) {
+        ServiceSpec.Builder intended = sent.toBuilder();
+        restore(intended, stored, shown);
+        return intended.build();
     }
 
     private static void restore(Message.Builder sent, MessageOrBuilder stored, MessageOrBuilder shown) {
         for (FieldDescriptor field : sent.getDescriptorForType().getFields()) {
-            if (isLackingInDocker(field)) {
+            if (isUnknownToDocker(field)) {
                 copy(stored, field, sent);
             } else if (field.isRepeated()) {
                 restoreElements(sent, stored, shown, field);
-            } else if (isPart(field)) {
+            } else if (isNestedMessage(field)) {
                 if (field.getRealContainingOneof() == null || sent.hasField(field)) {
-                    restorePart(sent, stored, shown, field);
+                    restoreNested(sent, stored, shown, field);
                 }
             } else if (sent.getField(field).equals(shown.getField(field))) {
                 copy(stored, field, sent);
@@ -99,14 +99,14 @@ public final class RoundTrip {
         }
     }
 
-    private static void restorePart(Message.Builder sent, MessageOrBuilder stored, MessageOrBuilder shown,
+    private static void restoreNested(Message.Builder sent, MessageOrBuilder stored, MessageOrBuilder shown,
             FieldDescriptor field) {
-        Message.Builder part = ((Message) sent.getField(field)).toBuilder();
-        restore(part, (Message) stored.getField(field), (Message) shown.getField(field));
-        boolean isThere =
-                !part.getAllFields().isEmpty() || stored.hasField(field) || field.getRealContainingOneof() != null;
-        if (isThere) {
-            sent.setField(field, part.build());
+        Message.Builder nested = ((Message) sent.getField(field)).toBuilder();
+        restore(nested, (Message) stored.getField(field), (Message) shown.getField(field));
+        boolean present =
+                !nested.getAllFields().isEmpty() || stored.hasField(field) || field.getRealContainingOneof() != null;
+        if (present) {
+            sent.setField(field, nested.build());
         } else {
             // Clients send empty objects.
             sent.clearField(field);
@@ -128,14 +128,14 @@ public final class RoundTrip {
             copy(stored, field, sent);
             return;
         }
-        Set<Integer> found = new HashSet<>();
+        Set<Integer> matched = new HashSet<>();
         for (int i = 0; i < sent.getRepeatedFieldCount(field); i++) {
-            Object given = sent.getRepeatedField(field, i);
+            Object sentElement = sent.getRepeatedField(field, i);
             int index = IntStream.range(0, shown.getRepeatedFieldCount(field))
-                    .filter(at -> !found.contains(at) && isSame(given, shown.getRepeatedField(field, at)))
+                    .filter(candidate -> !matched.contains(candidate) && isSameElement(sentElement, shown.getRepeatedField(field, candidate)))
                     .findFirst()
                     .orElse(-1);
-            if (index >= 0 && found.add(index) && given instanceof Message element) {
+            if (index >= 0 && matched.add(index) && sentElement instanceof Message element) {
                 Message.Builder restored = element.toBuilder();
                 restore(restored, (Message) stored.getRepeatedField(field, index),
                         (Message) shown.getRepeatedField(field, index));
@@ -145,15 +145,15 @@ public final class RoundTrip {
     }
 
     /** True if both are the same element. A port whose number Mure assigned comes back without that number. */
-    private static boolean isSame(Object sent, Object shown) {
+    private static boolean isSameElement(Object sent, Object shown) {
         if (sent instanceof IngressPort port && port.getPublishedPort() == 0 && shown instanceof IngressPort stored) {
             return port.getProtocol() == stored.getProtocol() && port.getTargetPort() == stored.getTargetPort();
         }
-        return key(sent).equals(key(shown));
+        return identity(sent).equals(identity(shown));
     }
 
     /** Returns the identity of an element, which stays the same when its other fields change. */
-    private static Object key(Object element) {
+    private static Object identity(Object element) {
         return switch (element) {
             case IngressPort port -> List.of(port.getProtocol(), port.getPublishedPort());
             case SecretReference secret -> List.of(secret.getSecretName(), secret.getFile().getName());
@@ -161,12 +161,12 @@ public final class RoundTrip {
         };
     }
 
-    private static boolean isPart(FieldDescriptor field) {
+    private static boolean isNestedMessage(FieldDescriptor field) {
         return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
                 && !List.of(Duration.getDescriptor(), Share.getDescriptor()).contains(field.getMessageType());
     }
 
-    static boolean isLackingInDocker(FieldDescriptor field) {
+    static boolean isUnknownToDocker(FieldDescriptor field) {
         return field.getOptions().getExtension(DockerOptions.dockerLacks);
     }
 }

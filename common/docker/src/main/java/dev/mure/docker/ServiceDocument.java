@@ -27,8 +27,8 @@ public final class ServiceDocument {
             document.put("UpdateStatus", updateStatus(service.getRollout()));
             document.put("Rollout", rollout(service.getRollout()));
         } else {
-            document.leaveOutObject("UpdateStatus", updateStatus(Rollout.getDefaultInstance()));
-            document.leaveOutObject("Rollout", rollout(Rollout.getDefaultInstance()));
+            document.putOmittedObject("UpdateStatus", updateStatus(Rollout.getDefaultInstance()));
+            document.putOmittedObject("Rollout", rollout(Rollout.getDefaultInstance()));
         }
         return document;
     }
@@ -37,7 +37,7 @@ public final class ServiceDocument {
     public static TemplateObject spec(ServiceSpec spec) {
         TemplateObject document = SpecDocument.of(spec);
         document.object("TaskTemplate").put("Runtime", "container");
-        return document.put("EndpointSpec", EndpointDocument.wanted(spec));
+        return document.put("EndpointSpec", EndpointDocument.endpointSpec(spec));
     }
 
     private static TemplateObject updateStatus(Rollout rollout) {
@@ -47,7 +47,7 @@ public final class ServiceDocument {
         if (rollout.hasCompletedAt()) {
             document.put("CompletedAt", DockerText.of(rollout.getCompletedAt()));
         } else {
-            document.leaveOut("CompletedAt", null);
+            document.putOmitted("CompletedAt", null);
         }
         document.put("Message", rollout.getMessage());
         return document;
@@ -59,14 +59,14 @@ public final class ServiceDocument {
         document.put("FromRevision", rollout.getFromRevision());
         document.put("ToRevision", rollout.getToRevision());
         if (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_UNSPECIFIED) {
-            document.leaveOut("PauseCause", "");
+            document.putOmitted("PauseCause", "");
         } else {
             document.put("PauseCause", DockerText.of(rollout.getPauseCause()));
         }
         if (!rollout.getFailure().equals(RolloutFailure.getDefaultInstance())) {
             document.put("Failure", failure(rollout.getFailure()));
         } else {
-            document.leaveOutObject("Failure", failure(rollout.getFailure()));
+            document.putOmittedObject("Failure", failure(rollout.getFailure()));
         }
         return document;
     }

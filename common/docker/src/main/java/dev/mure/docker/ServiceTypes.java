@@ -1,22 +1,22 @@
 package dev.mure.docker;
 
 import static dev.mure.docker.GoType.BYTES;
-import static dev.mure.docker.GoType.FLAG;
+import static dev.mure.docker.GoType.BOOLEAN;
 import static dev.mure.docker.GoType.LABELS;
 import static dev.mure.docker.GoType.NUMBER;
 import static dev.mure.docker.GoType.RATIO;
-import static dev.mure.docker.GoType.TEXT;
-import static dev.mure.docker.GoType.TEXTS;
+import static dev.mure.docker.GoType.STRING;
+import static dev.mure.docker.GoType.STRING_LIST;
 import static dev.mure.docker.GoType.UNSIGNED;
-import static dev.mure.docker.GoType.WORD;
+import static dev.mure.docker.GoType.ENUM;
 import static dev.mure.docker.GoType.always;
 import static dev.mure.docker.GoType.listOf;
 import static dev.mure.docker.GoType.nullable;
-import static dev.mure.docker.GoType.number;
+import static dev.mure.docker.GoType.numberWithDefault;
 import static dev.mure.docker.GoType.pointer;
 import static dev.mure.docker.GoType.struct;
-import static dev.mure.docker.GoType.value;
-import static dev.mure.docker.GoType.word;
+import static dev.mure.docker.GoType.omitEmpty;
+import static dev.mure.docker.GoType.enumWithDefault;
 
 /**
  * Defines the fields of a service spec that Swarm stores and returns, including those that have no effect in Mure.
@@ -25,74 +25,74 @@ import static dev.mure.docker.GoType.word;
 final class ServiceTypes {
 
     private static final GoType PRIVILEGES = struct(
-            nullable("CredentialSpec", struct(always("Config", TEXT), always("File", TEXT), always("Registry", TEXT))),
-            nullable("SELinuxContext", struct(always("Disable", FLAG), always("User", TEXT), always("Role", TEXT),
-                    always("Type", TEXT), always("Level", TEXT))),
-            pointer("Seccomp", struct(word("Mode", "default"), value("Profile", BYTES))),
-            pointer("AppArmor", struct(word("Mode", "default"))),
-            always("NoNewPrivileges", FLAG));
+            nullable("CredentialSpec", struct(always("Config", STRING), always("File", STRING), always("Registry", STRING))),
+            nullable("SELinuxContext", struct(always("Disable", BOOLEAN), always("User", STRING), always("Role", STRING),
+                    always("Type", STRING), always("Level", STRING))),
+            pointer("Seccomp", struct(enumWithDefault("Mode", "default"), omitEmpty("Profile", BYTES))),
+            pointer("AppArmor", struct(enumWithDefault("Mode", "default"))),
+            always("NoNewPrivileges", BOOLEAN));
 
-    private static final GoType DRIVER = struct(value("Name", TEXT), value("Options", LABELS));
+    private static final GoType DRIVER = struct(omitEmpty("Name", STRING), omitEmpty("Options", LABELS));
 
     private static final GoType MOUNT = struct(
-            word("Type", "volume"), value("Source", TEXT), value("Target", TEXT), value("ReadOnly", FLAG),
-            pointer("BindOptions", struct(value("Propagation", WORD), value("NonRecursive", FLAG),
-                    value("CreateMountpoint", FLAG), value("ReadOnlyNonRecursive", FLAG),
-                    value("ReadOnlyForceRecursive", FLAG))),
-            pointer("VolumeOptions", struct(value("NoCopy", FLAG), value("Labels", LABELS), value("Subpath", TEXT),
+            enumWithDefault("Type", "volume"), omitEmpty("Source", STRING), omitEmpty("Target", STRING), omitEmpty("ReadOnly", BOOLEAN),
+            pointer("BindOptions", struct(omitEmpty("Propagation", ENUM), omitEmpty("NonRecursive", BOOLEAN),
+                    omitEmpty("CreateMountpoint", BOOLEAN), omitEmpty("ReadOnlyNonRecursive", BOOLEAN),
+                    omitEmpty("ReadOnlyForceRecursive", BOOLEAN))),
+            pointer("VolumeOptions", struct(omitEmpty("NoCopy", BOOLEAN), omitEmpty("Labels", LABELS), omitEmpty("Subpath", STRING),
                     pointer("DriverConfig", DRIVER))),
             pointer("TmpfsOptions",
-                    struct(value("SizeBytes", NUMBER), value("Mode", UNSIGNED), value("Options", listOf(TEXTS)))));
+                    struct(omitEmpty("SizeBytes", NUMBER), omitEmpty("Mode", UNSIGNED), omitEmpty("Options", listOf(STRING_LIST)))));
 
     private static final GoType HEALTHCHECK = struct(
-            value("Test", TEXTS), value("Interval", NUMBER), value("Timeout", NUMBER), value("StartPeriod", NUMBER),
-            value("StartInterval", NUMBER), value("Retries", NUMBER));
+            omitEmpty("Test", STRING_LIST), omitEmpty("Interval", NUMBER), omitEmpty("Timeout", NUMBER), omitEmpty("StartPeriod", NUMBER),
+            omitEmpty("StartInterval", NUMBER), omitEmpty("Retries", NUMBER));
 
     private static final GoType FILE =
-            struct(always("Name", TEXT), always("UID", TEXT), always("GID", TEXT), number("Mode", 0444));
+            struct(always("Name", STRING), always("UID", STRING), always("GID", STRING), numberWithDefault("Mode", 0444));
 
     private static final GoType CONTAINER = struct(
-            value("Image", TEXT), value("Labels", LABELS), value("Command", TEXTS), value("Args", TEXTS),
-            value("Hostname", TEXT), value("Env", TEXTS), value("Dir", TEXT), value("User", TEXT),
-            value("Groups", TEXTS), pointer("Privileges", PRIVILEGES), pointer("Init", FLAG),
-            value("StopSignal", TEXT), value("TTY", FLAG), value("OpenStdin", FLAG), value("ReadOnly", FLAG),
-            value("Mounts", listOf(MOUNT)), pointer("StopGracePeriod", NUMBER), pointer("Healthcheck", HEALTHCHECK),
-            value("Hosts", TEXTS),
-            pointer("DNSConfig", struct(value("Nameservers", TEXTS), value("Search", TEXTS), value("Options", TEXTS))),
-            value("Secrets",
-                    listOf(struct(nullable("File", FILE), always("SecretID", TEXT), always("SecretName", TEXT)))),
-            value("Configs", listOf(struct(pointer("File", FILE), pointer("Runtime", struct()),
-                    always("ConfigID", TEXT), always("ConfigName", TEXT)))),
-            word("Isolation", "default"), value("Sysctls", LABELS), value("CapabilityAdd", TEXTS),
-            value("CapabilityDrop", TEXTS),
-            value("Ulimits", listOf(struct(always("Name", TEXT), always("Hard", NUMBER), always("Soft", NUMBER)))),
-            value("OomScoreAdj", NUMBER));
+            omitEmpty("Image", STRING), omitEmpty("Labels", LABELS), omitEmpty("Command", STRING_LIST), omitEmpty("Args", STRING_LIST),
+            omitEmpty("Hostname", STRING), omitEmpty("Env", STRING_LIST), omitEmpty("Dir", STRING), omitEmpty("User", STRING),
+            omitEmpty("Groups", STRING_LIST), pointer("Privileges", PRIVILEGES), pointer("Init", BOOLEAN),
+            omitEmpty("StopSignal", STRING), omitEmpty("TTY", BOOLEAN), omitEmpty("OpenStdin", BOOLEAN), omitEmpty("ReadOnly", BOOLEAN),
+            omitEmpty("Mounts", listOf(MOUNT)), pointer("StopGracePeriod", NUMBER), pointer("Healthcheck", HEALTHCHECK),
+            omitEmpty("Hosts", STRING_LIST),
+            pointer("DNSConfig", struct(omitEmpty("Nameservers", STRING_LIST), omitEmpty("Search", STRING_LIST), omitEmpty("Options", STRING_LIST))),
+            omitEmpty("Secrets",
+                    listOf(struct(nullable("File", FILE), always("SecretID", STRING), always("SecretName", STRING)))),
+            omitEmpty("Configs", listOf(struct(pointer("File", FILE), pointer("Runtime", struct()),
+                    always("ConfigID", STRING), always("ConfigName", STRING)))),
+            enumWithDefault("Isolation", "default"), omitEmpty("Sysctls", LABELS), omitEmpty("CapabilityAdd", STRING_LIST),
+            omitEmpty("CapabilityDrop", STRING_LIST),
+            omitEmpty("Ulimits", listOf(struct(always("Name", STRING), always("Hard", NUMBER), always("Soft", NUMBER)))),
+            omitEmpty("OomScoreAdj", NUMBER));
 
     private static final GoType GENERIC_RESOURCE = struct(
-            pointer("NamedResourceSpec", struct(value("Kind", TEXT), value("Value", TEXT))),
-            pointer("DiscreteResourceSpec", struct(value("Kind", TEXT), value("Value", NUMBER))));
+            pointer("NamedResourceSpec", struct(omitEmpty("Kind", STRING), omitEmpty("Value", STRING))),
+            pointer("DiscreteResourceSpec", struct(omitEmpty("Kind", STRING), omitEmpty("Value", NUMBER))));
 
     private static final GoType RESOURCES = struct(
-            pointer("Limits", struct(value("NanoCPUs", NUMBER), value("MemoryBytes", NUMBER), value("Pids", NUMBER))),
-            pointer("Reservations", struct(value("NanoCPUs", NUMBER), value("MemoryBytes", NUMBER),
-                    value("GenericResources", listOf(GENERIC_RESOURCE)))),
+            pointer("Limits", struct(omitEmpty("NanoCPUs", NUMBER), omitEmpty("MemoryBytes", NUMBER), omitEmpty("Pids", NUMBER))),
+            pointer("Reservations", struct(omitEmpty("NanoCPUs", NUMBER), omitEmpty("MemoryBytes", NUMBER),
+                    omitEmpty("GenericResources", listOf(GENERIC_RESOURCE)))),
             pointer("SwapBytes", NUMBER), pointer("MemorySwappiness", NUMBER));
 
     private static final GoType PLACEMENT = struct(
-            value("Constraints", TEXTS),
-            value("Preferences", listOf(struct(nullable("Spread", struct(always("SpreadDescriptor", TEXT)))))),
-            value("MaxReplicas", UNSIGNED),
-            value("Platforms", listOf(struct(value("Architecture", TEXT), value("OS", TEXT)))));
+            omitEmpty("Constraints", STRING_LIST),
+            omitEmpty("Preferences", listOf(struct(nullable("Spread", struct(always("SpreadDescriptor", STRING)))))),
+            omitEmpty("MaxReplicas", UNSIGNED),
+            omitEmpty("Platforms", listOf(struct(omitEmpty("Architecture", STRING), omitEmpty("OS", STRING)))));
 
     static final GoType NETWORKS =
-            listOf(struct(value("Target", TEXT), value("Aliases", TEXTS), value("DriverOpts", LABELS)));
+            listOf(struct(omitEmpty("Target", STRING), omitEmpty("Aliases", STRING_LIST), omitEmpty("DriverOpts", LABELS)));
 
     private static final GoType TASK = struct(
             pointer("ContainerSpec", CONTAINER), pointer("Resources", RESOURCES),
-            pointer("RestartPolicy", struct(word("Condition", "any"), pointer("Delay", NUMBER),
+            pointer("RestartPolicy", struct(enumWithDefault("Condition", "any"), pointer("Delay", NUMBER),
                     always("MaxAttempts", UNSIGNED), pointer("Window", NUMBER))),
-            pointer("Placement", PLACEMENT), value("Networks", NETWORKS), pointer("LogDriver", DRIVER),
-            always("ForceUpdate", UNSIGNED), word("Runtime", "container"));
+            pointer("Placement", PLACEMENT), omitEmpty("Networks", NETWORKS), pointer("LogDriver", DRIVER),
+            always("ForceUpdate", UNSIGNED), enumWithDefault("Runtime", "container"));
 
     private static final GoType MODE = struct(
             pointer("Replicated", struct(pointer("Replicas", UNSIGNED))), pointer("Global", struct()),
@@ -100,17 +100,17 @@ final class ServiceTypes {
             pointer("GlobalJob", struct()));
 
     private static final GoType UPDATE = struct(
-            number("Parallelism", 1), value("Delay", NUMBER), word("FailureAction", "pause"), value("Monitor", NUMBER),
-            always("MaxFailureRatio", RATIO), word("Order", "stop-first"));
+            numberWithDefault("Parallelism", 1), omitEmpty("Delay", NUMBER), enumWithDefault("FailureAction", "pause"), omitEmpty("Monitor", NUMBER),
+            always("MaxFailureRatio", RATIO), enumWithDefault("Order", "stop-first"));
 
     private static final GoType PORT = struct(
-            value("Name", TEXT), word("Protocol", "tcp"), value("TargetPort", UNSIGNED),
-            value("PublishedPort", UNSIGNED), word("PublishMode", "ingress"));
+            omitEmpty("Name", STRING), enumWithDefault("Protocol", "tcp"), omitEmpty("TargetPort", UNSIGNED),
+            omitEmpty("PublishedPort", UNSIGNED), enumWithDefault("PublishMode", "ingress"));
 
     static final GoType SPEC = struct(
-            value("Name", TEXT), always("Labels", LABELS), always("TaskTemplate", TASK), always("Mode", MODE),
+            omitEmpty("Name", STRING), always("Labels", LABELS), always("TaskTemplate", TASK), always("Mode", MODE),
             pointer("UpdateConfig", UPDATE), pointer("RollbackConfig", UPDATE),
-            pointer("EndpointSpec", struct(word("Mode", "vip"), value("Ports", listOf(PORT)))));
+            pointer("EndpointSpec", struct(enumWithDefault("Mode", "vip"), omitEmpty("Ports", listOf(PORT)))));
 
     private ServiceTypes() {}
 }

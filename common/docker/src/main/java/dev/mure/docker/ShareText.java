@@ -11,7 +11,7 @@ public final class ShareText {
     /** Description of the accepted format, for error messages. */
     public static final String EXPECTED = "a whole number or a percentage such as 25%";
 
-    private static final int WHOLE = 100;
+    private static final int MAX_PERCENT = 100;
 
     private ShareText() {}
 
@@ -30,7 +30,7 @@ public final class ShareText {
         if (!percent) {
             return Share.newBuilder().setCount(value).build();
         }
-        if (value > WHOLE) {
+        if (value > MAX_PERCENT) {
             throw new IllegalArgumentException("more than all");
         }
         return Share.newBuilder().setPercent(value).build();
@@ -42,17 +42,17 @@ public final class ShareText {
     }
 
     /** Formats a share as {@link #parse} accepts it; {@code 0} if it is not set. */
-    public static String print(Share share) {
+    public static String format(Share share) {
         return share.getKindCase() == Share.KindCase.PERCENT
                 ? share.getPercent() + "%"
                 : Integer.toString(share.getCount());
     }
 
     /** Formats shares as a comma-separated list. */
-    public static String print(List<Share> shares) {
+    public static String format(List<Share> shares) {
         StringBuilder text = new StringBuilder();
         for (Share share : shares) {
-            text.append(text.isEmpty() ? "" : ",").append(print(share));
+            text.append(text.isEmpty() ? "" : ",").append(format(share));
         }
         return text.toString();
     }

@@ -19,20 +19,20 @@ public final class ShellWords {
      * Splits the way Docker does for commands in compose files: an argument that starts with # begins a comment, and
      * inside double quotes a backslash escapes any character.
      */
-    public static List<String> splitAsInComposeFiles(String text) {
+    public static List<String> splitComposeCommand(String text) {
         return split(text, true);
     }
 
     private static List<String> split(String text, boolean compose) {
-        List<String> words = new ArrayList<>();
-        StringBuilder word = new StringBuilder();
-        boolean inWord = false;
+        List<String> arguments = new ArrayList<>();
+        StringBuilder argument = new StringBuilder();
+        boolean inArgument = false;
         char quote = 0;
         for (int i = 0; i < text.length(); i++) {
             char character = text.charAt(i);
             if (quote == 0 && (character == '\'' || character == '"')) {
                 quote = character;
-                inWord = true;
+                inArgument = true;
             } else if (quote != 0 && character == quote) {
                 quote = 0;
             } else if (character == '\\' && quote != '\'') {
@@ -40,30 +40,30 @@ public final class ShellWords {
                     throw new InvalidTextException("words as in a shell; this ends with a backslash");
                 }
                 if (!compose && quote == '"' && text.charAt(i) != '"' && text.charAt(i) != '\\') {
-                    word.append('\\');
+                    argument.append('\\');
                 }
-                word.append(text.charAt(i));
-                inWord = true;
-            } else if (compose && !inWord && character == '#') {
+                argument.append(text.charAt(i));
+                inArgument = true;
+            } else if (compose && !inArgument && character == '#') {
                 int end = text.indexOf('\n', i);
                 i = end < 0 ? text.length() : end;
             } else if (quote == 0 && Character.isWhitespace(character)) {
-                if (inWord) {
-                    words.add(word.toString());
-                    word.setLength(0);
-                    inWord = false;
+                if (inArgument) {
+                    arguments.add(argument.toString());
+                    argument.setLength(0);
+                    inArgument = false;
                 }
             } else {
-                word.append(character);
-                inWord = true;
+                argument.append(character);
+                inArgument = true;
             }
         }
         if (quote != 0) {
             throw new InvalidTextException("words as in a shell; a quote is not closed");
         }
-        if (inWord) {
-            words.add(word.toString());
+        if (inArgument) {
+            arguments.add(argument.toString());
         }
-        return words;
+        return arguments;
     }
 }

@@ -20,47 +20,47 @@ import org.jspecify.annotations.Nullable;
  * are omitted when empty.
  */
 public final class SpecDocument {
-    private static final String ELSEWHERE = "-";
+    private static final String WRITTEN_ELSEWHERE = "-";
 
     private SpecDocument() {}
 
-    public static TemplateObject of(Message part) {
+    public static TemplateObject of(Message source) {
         TemplateObject document = new TemplateObject();
-        for (FieldDescriptor field : part.getDescriptorForType().getFields()) {
-            OneofDescriptor choice = field.getRealContainingOneof();
-            if (choice == null) {
-                put(document, part, field);
-            } else if (choice.getField(0).equals(field)) {
-                document.put(DockerText.capital(choice.getName()), choice(part, choice));
+        for (FieldDescriptor field : source.getDescriptorForType().getFields()) {
+            OneofDescriptor oneof = field.getRealContainingOneof();
+            if (oneof == null) {
+                put(document, source, field);
+            } else if (oneof.getField(0).equals(field)) {
+                document.put(DockerText.capitalize(oneof.getName()), oneofToDocument(source, oneof));
             }
         }
         return document;
     }
 
-    private static void put(TemplateObject document, Message part, FieldDescriptor field) {
-        String name = name(field);
-        if (name.equals(ELSEWHERE)) {
+    private static void put(TemplateObject document, Message source, FieldDescriptor field) {
+        String name = dockerName(field);
+        if (name.equals(WRITTEN_ELSEWHERE)) {
             return;
         }
-        Object value = value(part, field);
-        if (field.getOptions().getExtension(DockerOptions.dockerAlways) || !isEmpty(part, field)) {
+        Object value = value(source, field);
+        if (field.getOptions().getExtension(DockerOptions.dockerAlways) || !isEmpty(source, field)) {
             document.put(name, value);
         } else if (value instanceof TemplateObject shape) {
-            document.leaveOutObject(name, shape);
+            document.putOmittedObject(name, shape);
         } else {
-            document.leaveOut(name, value instanceof List || value instanceof Map ? null : value);
+            document.putOmitted(name, value instanceof List || value instanceof Map ? null : value);
         }
     }
 
     /** Converts a oneof, for example to {@code "Mode": {"Replicated": {"Replicas": 3}}}. */
-    private static TemplateObject choice(Message part, OneofDescriptor choice) {
+    private static TemplateObject oneofToDocument(Message source, OneofDescriptor oneof) {
         TemplateObject document = new TemplateObject();
-        for (FieldDescriptor field : choice.getFields()) {
-            TemplateObject value = of((Message) part.getField(field));
-            if (part.hasField(field)) {
-                document.put(name(field), value);
+        for (FieldDescriptor field : oneof.getFields()) {
+            TemplateObject value = of((Message) source.getField(field));
+            if (source.hasField(field)) {
+                document.put(dockerName(field), value);
             } else {
-                document.leaveOutObject(name(field), value);
+                document.putOmittedObject(dockerName(field), value);
             }
         }
         return document;
@@ -70,28 +70,28 @@ public final class SpecDocument {
      * Returns Docker's name for a field: {@code stop_signal} becomes {@code StopSignal}, unless the schema specifies
      * another name.
      */
-    static String name(FieldDescriptor field) {
-        String given = field.getOptions().getExtension(DockerOptions.dockerName);
-        return given.isEmpty() ? DockerText.capital(field.getJsonName()) : given;
+    static String dockerName(FieldDescriptor field) {
+        String explicitName = field.getOptions().getExtension(DockerOptions.dockerName);
+        return explicitName.isEmpty() ? DockerText.capitalize(field.getJsonName()) : explicitName;
     }
 
     /** True if the field is empty, whether or not it was set explicitly: a delay of 0 s counts as empty. */
-    private static boolean isEmpty(Message part, FieldDescriptor field) {
+    private static boolean isEmpty(Message source, FieldDescriptor field) {
         if (field.isRepeated()) {
-            return part.getRepeatedFieldCount(field) == 0;
+            return source.getRepeatedFieldCount(field) == 0;
         }
-        return part.getField(field) instanceof Message message
+        return source.getField(field) instanceof Message message
                 ? message.equals(message.getDefaultInstanceForType())
-                : !part.hasField(field);
+                : !source.hasField(field);
     }
 
-    private static @Nullable Object value(Message part, FieldDescriptor field) {
-        Object value = part.getField(field);
+    private static @Nullable Object value(Message source, FieldDescriptor field) {
+        Object value = source.getField(field);
         if (!(value instanceof List<?> list)) {
             return value(value);
         }
         if (isLabels(field)) {
-            return LabelJson.map(list.stream().map(Label.class::cast).toList());
+            return LabelJson.toMap(list.stream().map(Label.class::cast).toList());
         }
         List<@Nullable Object> values = new ArrayList<>();
         for (Object element : list) {
@@ -109,9 +109,9 @@ public final class SpecDocument {
     private static @Nullable Object value(Object value) {
         return switch (value) {
             case Duration duration -> DockerText.of(duration);
-            case Share share -> share(share);
-            case Message part -> of(part);
-            case EnumValueDescriptor constant -> word(constant);
+            case Share share -> shareValue(share);
+            case Message source -> of(source);
+            case EnumValueDescriptor constant -> enumName(constant);
             case Float ratio -> DockerText.decimal(ratio);
             default -> value;
         };
@@ -121,15 +121,15 @@ public final class SpecDocument {
      * Returns Docker's name for an enum value. The unspecified value maps to the first real one; it does not occur in
      * the complete specs that managers return.
      */
-    public static String word(EnumValueDescriptor constant) {
-        EnumValueDescriptor chosen = constant.getNumber() == 0 ? constant.getType().getValue(1) : constant;
-        return chosen.getName().toLowerCase(Locale.ROOT).replace('_', '-');
+    public static String enumName(EnumValueDescriptor constant) {
+        EnumValueDescriptor effective = constant.getNumber() == 0 ? constant.getType().getValue(1) : constant;
+        return effective.getName().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Converts a share to a number, as in Docker, or to a string such as {@code 25%}. */
-    private static Object share(Share share) {
+    private static Object shareValue(Share share) {
         return share.getKindCase() == Share.KindCase.PERCENT
-                ? ShareText.print(share)
+                ? ShareText.format(share)
                 : Integer.valueOf(share.getCount());
     }
 }

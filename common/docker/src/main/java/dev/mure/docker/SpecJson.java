@@ -55,27 +55,27 @@ public final class SpecJson {
     }
 
     /** Parses the spec in a request body. */
-    public static SpecJson sent(JsonObject body) throws InvalidFieldException {
+    public static SpecJson fromRequest(JsonObject body) throws InvalidFieldException {
         JsonObject json = ServiceTypes.SPEC.normalize(body, "").getAsJsonObject();
         // Old clients send the networks next to the task template instead of inside it.
         JsonElement networks = ServiceTypes.NETWORKS.normalize(new JsonObjectReader(body).get(NETWORKS), NETWORKS);
         if (!json.getAsJsonObject(TASK).has(NETWORKS)) {
             json.getAsJsonObject(TASK).add(NETWORKS, networks);
         }
-        return normalized(json);
+        return normalize(json);
     }
 
     /**
      * Converts a Mure spec, with every field that Docker can express.
      *
-     * @param slots as for {@link RoundTrip#shown}
+     * @param slots as for {@link RoundTrip#toDocker}
      */
     public static SpecJson of(ServiceSpec spec, int slots) {
-        String text = JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.shown(spec, slots)));
-        return normalized(JsonParser.parseString(text).getAsJsonObject());
+        String text = JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(spec, slots)));
+        return normalize(JsonParser.parseString(text).getAsJsonObject());
     }
 
-    private static SpecJson normalized(JsonObject json) {
+    private static SpecJson normalize(JsonObject json) {
         try {
             return new SpecJson(ServiceTypes.SPEC.normalize(json, "").getAsJsonObject());
         } catch (InvalidFieldException e) {
@@ -84,7 +84,7 @@ public final class SpecJson {
     }
 
     /** True if the field belongs to the task template, and therefore to a revision. */
-    public static boolean isOfTask(SentField field) {
+    public static boolean isTaskField(SentField field) {
         return field.getPathList().indexOf(TASK) == 0;
     }
 
@@ -97,11 +97,11 @@ public final class SpecJson {
      * Returns the sent image as a field, even if it equals this spec's image. An image without such a field is shown
      * with its digest, but a client that sent a bare tag must get that tag back.
      */
-    public SentField imageOf(SpecJson sent) {
+    public SentField imageField(SpecJson sent) {
         return SentField.newBuilder()
                 .addAllPath(IMAGE)
-                .setStoredHash(hash(at(json, IMAGE)))
-                .setJson(ByteString.copyFromUtf8(text(at(sent.json, IMAGE))))
+                .setStoredHash(hash(valueAt(json, IMAGE)))
+                .setJson(ByteString.copyFromUtf8(serialize(valueAt(sent.json, IMAGE))))
                 .build();
     }
 
@@ -109,9 +109,9 @@ public final class SpecJson {
      * Returns this spec as it was sent. An image that was not set by a Docker client gets its pinned digest appended,
      * if it has one.
      */
-    public SpecJson with(List<SentField> fields, String imageDigest) {
-        SpecJson sent = with(fields);
-        JsonElement image = at(json, IMAGE);
+    public SpecJson withSentFields(List<SentField> fields, String imageDigest) {
+        SpecJson sent = withSentFields(fields);
+        JsonElement image = valueAt(json, IMAGE);
         if (image == null
                 || fields.stream().anyMatch(field -> isImage(field) && field.getStoredHash() == hash(image))) {
             return sent;
@@ -122,7 +122,7 @@ public final class SpecJson {
     }
 
     /** Returns the fields with which {@link #withSentFields} turns this spec into the sent one. */
-    public List<SentField> differencesOf(SpecJson sent) {
+    public List<SentField> diff(SpecJson sent) {
         List<SentField> fields = new ArrayList<>();
         compare(List.of(), json, sent.json, fields);
         return List.copyOf(fields);
@@ -137,15 +137,15 @@ public final class SpecJson {
             Set<String> keys = new LinkedHashSet<>(storedObject.keySet());
             keys.addAll(sentObject.keySet());
             for (String key : keys) {
-                List<String> inner = new ArrayList<>(path);
-                inner.add(key);
-                compare(inner, storedObject.get(key), sentObject.get(key), fields);
+                List<String> childPath = new ArrayList<>(path);
+                childPath.add(key);
+                compare(childPath, storedObject.get(key), sentObject.get(key), fields);
             }
-        } else if (!text(stored).equals(text(sent))) {
+        } else if (!serialize(stored).equals(serialize(sent))) {
             fields.add(SentField.newBuilder()
                     .addAllPath(path)
                     .setStoredHash(hash(stored))
-                    .setJson(ByteString.copyFromUtf8(text(sent)))
+                    .setJson(ByteString.copyFromUtf8(serialize(sent)))
                     .build());
         }
     }
@@ -154,14 +154,14 @@ public final class SpecJson {
      * Returns this spec as it was sent, except for the values that have changed since. If this release cannot read the
      * fields, for example because a newer one wrote them, returns the stored spec unchanged.
      */
-    public SpecJson with(List<SentField> fields) {
+    public SpecJson withSentFields(List<SentField> fields) {
         if (fields.isEmpty()) {
             return this;
         }
         JsonObject sent = json.deepCopy();
         try {
             for (SentField field : fields) {
-                if (hash(at(json, field.getPathList())) == field.getStoredHash()) {
+                if (hash(valueAt(json, field.getPathList())) == field.getStoredHash()) {
                     set(sent, field.getPathList(),
                             field.getJson().isEmpty() ? null : JsonParser.parseString(field.getJson().toStringUtf8()));
                 }
@@ -176,28 +176,28 @@ public final class SpecJson {
     public SpecJson withDefaultsOf(SpecJson complete) {
         JsonObject filled = json.deepCopy();
         for (List<String> path : DEFAULTS) {
-            if (at(filled, path) == null) {
-                set(filled, path, path.equals(RESOURCES) ? new JsonObject() : at(complete.json, path));
+            if (valueAt(filled, path) == null) {
+                set(filled, path, path.equals(RESOURCES) ? new JsonObject() : valueAt(complete.json, path));
             }
         }
-        return normalized(filled);
+        return normalize(filled);
     }
 
     /** Returns this spec with its network targets mapped, dropping the networks that map to nothing. */
     public SpecJson withNetworks(Function<String, Optional<String>> targets) {
         JsonObject changed = json.deepCopy();
-        JsonArray kept = new JsonArray();
-        if (at(changed, List.of(TASK, NETWORKS)) instanceof JsonArray networks) {
+        JsonArray retained = new JsonArray();
+        if (valueAt(changed, List.of(TASK, NETWORKS)) instanceof JsonArray networks) {
             for (JsonElement element : networks) {
                 JsonObject network = element.getAsJsonObject();
                 targets.apply(network.has("Target") ? network.get("Target").getAsString() : "").ifPresent(target -> {
                     network.addProperty("Target", target);
-                    kept.add(network);
+                    retained.add(network);
                 });
             }
         }
-        set(changed, List.of(TASK, NETWORKS), kept);
-        return normalized(changed);
+        set(changed, List.of(TASK, NETWORKS), retained);
+        return normalize(changed);
     }
 
     /**
@@ -207,27 +207,27 @@ public final class SpecJson {
      */
     public List<Object> publishedPorts(List<IngressPort> stored) {
         List<Object> published = new ArrayList<>();
-        Iterator<IngressPort> numbered = stored.iterator();
-        if (at(json, List.of("EndpointSpec", "Ports")) instanceof JsonArray ports) {
+        Iterator<IngressPort> storedPorts = stored.iterator();
+        if (valueAt(json, List.of("EndpointSpec", "Ports")) instanceof JsonArray ports) {
             for (JsonElement element : ports) {
                 JsonObject port = element.getAsJsonObject().deepCopy();
                 JsonElement mode = port.remove("PublishMode");
-                if (mode.getAsString().equals("ingress") && numbered.hasNext()) {
-                    port.addProperty("PublishedPort", numbered.next().getPublishedPort());
+                if (mode.getAsString().equals("ingress") && storedPorts.hasNext()) {
+                    port.addProperty("PublishedPort", storedPorts.next().getPublishedPort());
                 }
                 port.add("PublishMode", mode);
-                published.add(JsonValues.tree(port));
+                published.add(JsonValues.toMap(port));
             }
         }
         return published;
     }
 
     /** Returns the spec as a tree for {@link JsonTreeWriter}. */
-    public Map<String, @Nullable Object> tree() {
-        return JsonValues.tree(json);
+    public Map<String, @Nullable Object> toTree() {
+        return JsonValues.toMap(json);
     }
 
-    private static @Nullable JsonElement at(JsonObject root, List<String> path) {
+    private static @Nullable JsonElement valueAt(JsonObject root, List<String> path) {
         JsonElement value = root;
         for (String key : path) {
             value = value instanceof JsonObject object ? object.get(key) : null;
@@ -237,7 +237,7 @@ public final class SpecJson {
 
     /** Sets or removes a field, unless its parent is absent. */
     private static void set(JsonObject root, List<String> path, @Nullable JsonElement value) {
-        if (!path.isEmpty() && at(root, path.subList(0, path.size() - 1)) instanceof JsonObject parent) {
+        if (!path.isEmpty() && valueAt(root, path.subList(0, path.size() - 1)) instanceof JsonObject parent) {
             if (value == null) {
                 parent.remove(path.getLast());
             } else {
@@ -246,13 +246,13 @@ public final class SpecJson {
         }
     }
 
-    private static String text(@Nullable JsonElement json) {
+    private static String serialize(@Nullable JsonElement json) {
         return json == null ? "" : json.toString();
     }
 
     private static long hash(@Nullable JsonElement json) {
         try {
-            byte[] text = text(json).getBytes(StandardCharsets.UTF_8);
+            byte[] text = serialize(json).getBytes(StandardCharsets.UTF_8);
             return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text)).getLong();
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java has SHA-256", e);

@@ -17,16 +17,16 @@ public final class StackLabel {
 
     private StackLabel() {}
 
-    public static Optional<String> in(Collection<Label> labels) {
+    public static Optional<String> stackOf(Collection<Label> labels) {
         return labels.stream().filter(label -> label.getKey().equals(KEY)).map(Label::getValue).findFirst();
     }
 
-    public static boolean names(Collection<Label> labels, String stack) {
-        return in(labels).filter(stack::equals).isPresent();
+    public static boolean belongsTo(Collection<Label> labels, String stack) {
+        return stackOf(labels).filter(stack::equals).isPresent();
     }
 
     /** Returns the labels, sorted by key, with the stack label added or replaced. */
-    public static List<Label> with(Collection<Label> labels, String stack) {
+    public static List<Label> withStack(Collection<Label> labels, String stack) {
         return Stream.concat(labels.stream().filter(label -> !label.getKey().equals(KEY)),
                 Stream.of(Label.newBuilder().setKey(KEY).setValue(stack).build()))
                 .sorted(Comparator.comparing(Label::getKey))

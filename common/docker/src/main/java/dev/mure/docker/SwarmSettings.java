@@ -5,7 +5,7 @@ import static dev.mure.docker.GoType.UNSIGNED;
 import static dev.mure.docker.GoType.always;
 import static dev.mure.docker.GoType.pointer;
 import static dev.mure.docker.GoType.struct;
-import static dev.mure.docker.GoType.value;
+import static dev.mure.docker.GoType.omitEmpty;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
@@ -23,10 +23,10 @@ public final class SwarmSettings {
     /** Excludes {@code CAConfig}, which may contain a private key. */
     private static final GoType TYPE = struct(
             always("Labels", LABELS),
-            always("Raft", struct(value("SnapshotInterval", UNSIGNED), pointer("KeepOldSnapshots", UNSIGNED),
-                    value("LogEntriesForSlowFollowers", UNSIGNED), value("ElectionTick", UNSIGNED),
-                    value("HeartbeatTick", UNSIGNED))),
-            always("Dispatcher", struct(value("HeartbeatPeriod", UNSIGNED))));
+            always("Raft", struct(omitEmpty("SnapshotInterval", UNSIGNED), pointer("KeepOldSnapshots", UNSIGNED),
+                    omitEmpty("LogEntriesForSlowFollowers", UNSIGNED), omitEmpty("ElectionTick", UNSIGNED),
+                    omitEmpty("HeartbeatTick", UNSIGNED))),
+            always("Dispatcher", struct(omitEmpty("HeartbeatPeriod", UNSIGNED))));
 
     private SwarmSettings() {}
 
@@ -36,11 +36,11 @@ public final class SwarmSettings {
     }
 
     /** Merges the stored settings into a swarm spec, which keeps its own values where none were sent. */
-    public static TemplateObject into(TemplateObject spec, String stored) {
+    public static TemplateObject mergeInto(TemplateObject spec, String stored) {
         JsonObject settings = parse(stored);
-        for (String part : settings.keySet()) {
-            Map<String, @Nullable Object> values = JsonValues.tree(settings.getAsJsonObject(part));
-            values.forEach(spec.object(part)::put);
+        for (String section : settings.keySet()) {
+            Map<String, @Nullable Object> values = JsonValues.toMap(settings.getAsJsonObject(section));
+            values.forEach(spec.object(section)::put);
         }
         return spec;
     }

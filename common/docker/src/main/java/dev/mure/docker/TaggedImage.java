@@ -13,11 +13,11 @@ import java.util.Optional;
  */
 public record TaggedImage(String name, String digest, ImageChoice choice) {
 
-    private static final String DIGEST = "sha256:";
+    private static final String DIGEST_PREFIX = "sha256:";
 
     public static TaggedImage of(String image) {
         ImageName parts = ImageName.parse(image);
-        String digest = parts.tag().flatMap(_ -> parts.digest()).filter(text -> text.startsWith(DIGEST)).orElse("");
+        String digest = parts.tag().flatMap(_ -> parts.digest()).filter(text -> text.startsWith(DIGEST_PREFIX)).orElse("");
         return digest.isEmpty()
                 ? new TaggedImage(image, "", ImageChoice.IMAGE_CHOICE_UNSPECIFIED)
                 : new TaggedImage(parts.withoutDigest().reference(), digest, ImageChoice.IMAGE_CHOICE_LOOK_UP);
@@ -43,12 +43,12 @@ public record TaggedImage(String name, String digest, ImageChoice choice) {
      * Returns the image for an update. The stored image is kept unless the client specifies a different image or a
      * digest.
      */
-    public static TaggedImage inPlaceOf(String stored, String image) {
+    public static TaggedImage forUpdate(String stored, String image) {
         if (image.equals(stored)) {
             return new TaggedImage(stored, "", ImageChoice.IMAGE_CHOICE_KEEP);
         }
         TaggedImage next = of(image);
-        if (!ImageName.same(next.name, stored)) {
+        if (!ImageName.isSameImage(next.name, stored)) {
             return next;
         }
         return new TaggedImage(stored, next.digest,

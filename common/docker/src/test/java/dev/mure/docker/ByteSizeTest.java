@@ -26,6 +26,6 @@ class ByteSizeTest {
     @ParameterizedTest
     @CsvSource({"0,0B", "1023,1023B", "1024,1KiB", "52428800,50MiB", "25276502016,23.54GiB", "1610612736,1.5GiB"})
     void printsAsDocker(long bytes, String text) {
-        assertThat(ByteSize.print(bytes)).isEqualTo(text);
+        assertThat(ByteSize.format(bytes)).isEqualTo(text);
     }
 }

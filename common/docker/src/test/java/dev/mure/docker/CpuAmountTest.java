@@ -14,7 +14,7 @@ class CpuAmountTest {
         "0.000000001,1,0.000000001"})
     void readsAndPrintsDecimals(String text, long nanoCpus, String printed) {
         assertThat(CpuAmount.parse(text)).isEqualTo(nanoCpus);
-        assertThat(CpuAmount.print(nanoCpus)).isEqualTo(printed);
+        assertThat(CpuAmount.format(nanoCpus)).isEqualTo(printed);
     }
 
     @ParameterizedTest

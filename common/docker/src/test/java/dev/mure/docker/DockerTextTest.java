@@ -25,7 +25,7 @@ class DockerTextTest {
     @Test
     void shortensIdsAndImages() {
         assertThat(DockerText.shortId("9mil5ulekirtd17q4sfn2puzz")).isEqualTo("9mil5ulekirt");
-        assertThat(DockerText.familiar("redis:3.0.6@sha256:abc")).isEqualTo("redis:3.0.6");
+        assertThat(DockerText.withoutDigest("redis:3.0.6@sha256:abc")).isEqualTo("redis:3.0.6");
     }
 
     @Test

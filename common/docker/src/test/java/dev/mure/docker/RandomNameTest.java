@@ -11,7 +11,7 @@ class RandomNameTest {
     void isValidInDns() {
         RandomGenerator random = RandomGenerator.of("L64X128MixRandom");
         for (int i = 0; i < 1000; i++) {
-            assertThat(RandomName.make(random)).matches("[a-z]+-[a-z]+-[0-9]{3}").hasSizeLessThan(64);
+            assertThat(RandomName.generate(random)).matches("[a-z]+-[a-z]+-[0-9]{3}").hasSizeLessThan(64);
         }
     }
 }

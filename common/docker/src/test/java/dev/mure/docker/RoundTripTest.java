@@ -31,7 +31,7 @@ class RoundTripTest {
             endpoint { mode: VIP drain_period { seconds: 7 } shutdown_delay { }
               ports { protocol: TCP target_port: 80 published_port: 8080 only_at: '127.0.0.1' }
               ports { protocol: TCP target_port: 81 published_port: 8081 client_address_kept: true } }""");
-    private static final ServiceSpec SHOWN = RoundTrip.shown(STORED, 4);
+    private static final ServiceSpec SHOWN = RoundTrip.toDocker(STORED, 4);
 
     private static ServiceSpec spec(String text) {
         try {
@@ -47,7 +47,7 @@ class RoundTripTest {
     }
 
     private static ServiceSpec returned(JsonObject json) throws InvalidFieldException {
-        return RoundTrip.returned(STORED, SHOWN, SpecReader.service(json).spec());
+        return RoundTrip.fromDocker(STORED, SHOWN, SpecReader.readService(json).spec());
     }
 
     @Test

@@ -14,7 +14,7 @@ class ShareTextTest {
     @ParameterizedTest
     @ValueSource(strings = {"0", "3", "100000", "0%", "25%", "100%"})
     void readsAndPrintsNumbersAndPercentages(String text) {
-        assertThat(ShareText.print(ShareText.parse(text))).isEqualTo(text);
+        assertThat(ShareText.format(ShareText.parse(text))).isEqualTo(text);
     }
 
     @ParameterizedTest
@@ -25,7 +25,7 @@ class ShareTextTest {
 
     @Test
     void printsLists() {
-        assertThat(ShareText.print(List.of(ShareText.parse("1"), ShareText.parse("25%")))).isEqualTo("1,25%");
-        assertThat(ShareText.print(List.of(Share.getDefaultInstance()))).isEqualTo("0");
+        assertThat(ShareText.format(List.of(ShareText.parse("1"), ShareText.parse("25%")))).isEqualTo("1,25%");
+        assertThat(ShareText.format(List.of(Share.getDefaultInstance()))).isEqualTo("0");
     }
 }

@@ -57,7 +57,7 @@ class SpecJsonTest {
     @Test
     void showsEveryFieldOfTheSchemaThatDockerHas() {
         Set<String> inSchema =
-                paths("", JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.shown(EVERYTHING, 1)))));
+                paths("", JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(EVERYTHING, 1)))));
         // One message of the schema serves for limits and reservations.
         inSchema.removeIf(path -> path.contains("Limits.GenericResources") || path.contains("Reservations.Pids"));
 
@@ -66,7 +66,7 @@ class SpecJsonTest {
 
     @Test
     void normalizesWhatIsSentAsASwarmDoes() throws InvalidFieldException {
-        SpecJson sent = SpecJson.sent(JsonParser.parseString("""
+        SpecJson sent = SpecJson.fromRequest(JsonParser.parseString("""
                 {"endpointspec":{"ports":[{"targetport":80,"protocol":"UDP"}]},"Labels":null,"Other":1,
                  "UpdateConfig":{"Order":"","Delay":0},"TaskTemplate":{"ContainerSpec":{"Env":[],"Init":false}}}""")
                 .getAsJsonObject());
@@ -82,7 +82,7 @@ class SpecJsonTest {
     void recordsNothingOfASpecThatIsSentAsItIsStored() throws InvalidFieldException {
         SpecJson stored = SpecJson.of(EVERYTHING, 1);
 
-        assertThat(stored.differencesOf(SpecJson.sent(JsonParser.parseString(stored.toString()).getAsJsonObject())))
+        assertThat(stored.diff(SpecJson.fromRequest(JsonParser.parseString(stored.toString()).getAsJsonObject())))
                 .isEmpty();
     }
 
@@ -90,13 +90,13 @@ class SpecJsonTest {
     @ValueSource(strings = {"{", "5", "{\"Parallelism\":\"all\"}"})
     void showsTheStoredSpecIfItsRecordIsMalformed(String json) throws InvalidFieldException {
         SpecJson stored = SpecJson.of(EVERYTHING, 1);
-        SentField absent = stored.differencesOf(SpecJson.sent(JsonParser.parseString("{}").getAsJsonObject())).stream()
+        SentField absent = stored.diff(SpecJson.fromRequest(JsonParser.parseString("{}").getAsJsonObject())).stream()
                 .filter(field -> field.getPathList().equals(List.of("UpdateConfig")))
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(stored.with(List.of(absent)).tree()).doesNotContainKey("UpdateConfig");
-        assertThat(stored.with(List.of(absent.toBuilder().setJson(ByteString.copyFromUtf8(json)).build())))
+        assertThat(stored.withSentFields(List.of(absent)).toTree()).doesNotContainKey("UpdateConfig");
+        assertThat(stored.withSentFields(List.of(absent.toBuilder().setJson(ByteString.copyFromUtf8(json)).build())))
                 .hasToString(stored.toString());
     }
 }

@@ -10,15 +10,15 @@ import java.util.Optional;
 public final class BuildTime {
 
     /** Duplicates {@code project.build.outputTimestamp}, which is not available when classes run outside their jars. */
-    static final Instant OWN = Instant.parse("2026-11-01T00:00:00Z");
+    static final Instant TIMESTAMP = Instant.parse("2026-11-01T00:00:00Z");
 
     private BuildTime() {}
 
     /** Returns an error message with advice if the time is implausible, otherwise empty. */
-    public static Optional<String> objectionTo(Instant now) {
-        return now.isBefore(OWN)
+    public static Optional<String> checkClock(Instant now) {
+        return now.isBefore(TIMESTAMP)
                 ? Optional.of("the clock of this machine says " + now
-                        + ", which is before this build of Mure was made (" + OWN
+                        + ", which is before this build of Mure was made (" + TIMESTAMP
                         + "): set it first ('timedatectl'), for certificates are dated by it")
                 : Optional.empty();
     }

@@ -10,7 +10,7 @@ public final class FeatureLevel {
     public static final int FIRST = 1;
 
     /** The level of this release. */
-    public static final int OWN = 10;
+    public static final int CURRENT = 10;
 
     private FeatureLevel() {}
 
@@ -19,7 +19,7 @@ public final class FeatureLevel {
      *
      * @param reported the level that the peer reported; 0 if it reported none
      */
-    public static int of(int said) {
-        return Math.max(FIRST, said);
+    public static int of(int reported) {
+        return Math.max(FIRST, reported);
     }
 }

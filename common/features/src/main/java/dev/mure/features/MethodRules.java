@@ -9,14 +9,14 @@ import dev.mure.v1.MethodOptions;
 /** Reads the schema's options for the managers' RPC methods. */
 public final class MethodRules {
 
-    private static final String REQUEST = "Request";
+    private static final String REQUEST_SUFFIX = "Request";
 
     private MethodRules() {}
 
     /** Returns the name of the method that takes the request. */
     public static String methodOf(Message request) {
         String name = request.getClass().getSimpleName();
-        return name.substring(0, name.length() - REQUEST.length());
+        return name.substring(0, name.length() - REQUEST_SUFFIX.length());
     }
 
     /** Returns the Control API method that takes the request. */
@@ -29,7 +29,7 @@ public final class MethodRules {
      * True if, judging by its name, a Control API method is read-only and can be served by any manager. The schema has
      * the same information, but loading it would take a fifth of a command's run time.
      */
-    public static boolean onlyLooks(String method) {
+    public static boolean isReadOnly(String method) {
         return method.startsWith("Get") || method.startsWith("List") || method.equals("Explain");
     }
 
@@ -39,12 +39,12 @@ public final class MethodRules {
     }
 
     /** True if the method is not idempotent, so that the caller must be informed whether it was executed. */
-    public static boolean changes(MethodDescriptor method) {
+    public static boolean isMutating(MethodDescriptor method) {
         return method.getOptions().getIdempotencyLevel() == IdempotencyLevel.IDEMPOTENCY_UNKNOWN;
     }
 
     /** True if only the leader can serve the method. */
-    public static boolean leaderAnswers(MethodDescriptor method) {
+    public static boolean requiresLeader(MethodDescriptor method) {
         return switch (method.getOptions().getExtension(MethodOptions.answerer)) {
             case ANSWERER_LEADER -> true;
             case ANSWERER_ASKED, UNRECOGNIZED -> false;

@@ -6,7 +6,7 @@ import java.util.Objects;
 public final class MureVersion {
 
     /** {@code dev} when not running from the jars. */
-    public static final String OWN =
+    public static final String CURRENT =
             Objects.requireNonNullElse(MureVersion.class.getPackage().getImplementationVersion(), "dev");
 
     private MureVersion() {}

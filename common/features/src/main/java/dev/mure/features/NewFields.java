@@ -35,33 +35,33 @@ public record NewFields(int level, Set<String> names) {
      *
      * @param values the feature levels of this field's new values, by name
      */
-    private record Place(FieldDescriptor field, int level, Map<String, Integer> values) {}
+    private record GatedField(FieldDescriptor field, int level, Map<String, Integer> values) {}
 
-    private static final Pattern WORD = Pattern.compile("[\\w.-]+");
-    private static final Map<Descriptor, List<Place>> PLACES = new ConcurrentHashMap<>();
+    private static final Pattern TOKEN = Pattern.compile("[\\w.-]+");
+    private static final Map<Descriptor, List<GatedField>> GATED_FIELDS_CACHE = new ConcurrentHashMap<>();
 
     /** Finds the new fields that are set in a message. */
-    public static NewFields in(Message message) {
-        if (placesIn(message.getDescriptorForType()).isEmpty()) {
+    public static NewFields of(Message message) {
+        if (gatedFieldsOf(message.getDescriptorForType()).isEmpty()) {
             return NONE;
         }
         Search search = new Search();
-        search.look("", message);
+        search.scan("", message);
         return search.names.isEmpty() ? NONE : new NewFields(search.level, search.names);
     }
 
     /** Returns a copy with an additional field that does not raise the level. */
-    public NewFields and(String name) {
-        Set<String> more = new TreeSet<>(names);
-        more.add(name);
-        return new NewFields(level, more);
+    public NewFields with(String name) {
+        Set<String> combined = new TreeSet<>(names);
+        combined.add(name);
+        return new NewFields(level, combined);
     }
 
     /** Returns the union with other fields. */
-    public NewFields and(NewFields others) {
-        Set<String> more = new TreeSet<>(names);
-        more.addAll(others.names);
-        return new NewFields(Math.max(level, others.level), more);
+    public NewFields with(NewFields others) {
+        Set<String> combined = new TreeSet<>(names);
+        combined.addAll(others.names);
+        return new NewFields(Math.max(level, others.level), combined);
     }
 
     /**
@@ -69,12 +69,12 @@ public record NewFields(int level, Set<String> names) {
      * fields is listed, because the field is more specific.
      */
     public String summary() {
-        return names.stream().filter(name -> !isKindOfChange(name))
+        return names.stream().filter(name -> !isRedundantMutationKind(name))
                 .map(name -> name.replaceFirst("^[^=]*\\.", "")).distinct()
                 .collect(Collectors.joining(", "));
     }
 
-    private boolean isKindOfChange(String name) {
+    private boolean isRedundantMutationKind(String name) {
         return name.startsWith("mutations.") && name.indexOf('.') == name.lastIndexOf('.')
                 && names.stream().anyMatch(other -> other.startsWith(name + '.'));
     }
@@ -83,29 +83,29 @@ public record NewFields(int level, Set<String> names) {
         private final Set<String> names = new TreeSet<>();
         private int level = FeatureLevel.FIRST;
 
-        private void note(String name, int since) {
+        private void add(String name, int sinceLevel) {
             names.add(name);
-            level = Math.max(level, since);
+            level = Math.max(level, sinceLevel);
         }
 
-        private void look(String path, Message message) {
-            for (Place place : placesIn(message.getDescriptorForType())) {
-                FieldDescriptor field = place.field;
+        private void scan(String path, Message message) {
+            for (GatedField gated : gatedFieldsOf(message.getDescriptorForType())) {
+                FieldDescriptor field = gated.field;
                 int count = field.isRepeated() ? message.getRepeatedFieldCount(field) : message.hasField(field) ? 1 : 0;
                 String name = path + field.getName();
-                if (count > 0 && place.level > FeatureLevel.FIRST) {
-                    note(name, place.level);
+                if (count > 0 && gated.level > FeatureLevel.FIRST) {
+                    add(name, gated.level);
                 }
-                boolean looksInside =
-                        !place.values.isEmpty() || field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
-                for (int i = 0; i < count && looksInside; i++) {
+                boolean inspectValues =
+                        !gated.values.isEmpty() || field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
+                for (int i = 0; i < count && inspectValues; i++) {
                     Object value = field.isRepeated() ? message.getRepeatedField(field, i) : message.getField(field);
-                    if (!place.values.isEmpty()) {
-                        namesOf(value).forEach(word -> Optional.ofNullable(place.values.get(word))
-                                .ifPresent(since -> note(name + '=' + word, since)));
+                    if (!gated.values.isEmpty()) {
+                        namesOf(value).forEach(token -> Optional.ofNullable(gated.values.get(token))
+                                .ifPresent(sinceLevel -> add(name + '=' + token, sinceLevel)));
                     }
-                    if (value instanceof Message part) {
-                        look(name + '.', part);
+                    if (value instanceof Message nested) {
+                        scan(name + '.', nested);
                     }
                 }
             }
@@ -117,8 +117,8 @@ public record NewFields(int level, Set<String> names) {
         Stream<String> names = switch (value) {
             case EnumValueDescriptor constant -> Stream.of(constant.getName());
             case Message message -> message.getAllFields().keySet().stream().map(FieldDescriptor::getName);
-            default -> WORD.matcher(value.toString()).results().limit(1).map(MatchResult::group)
-                    .flatMap(word -> Stream.of(word, word.replaceFirst("^(\\w+\\.\\w+\\.).+", "$1*")).distinct());
+            default -> TOKEN.matcher(value.toString()).results().limit(1).map(MatchResult::group)
+                    .flatMap(token -> Stream.of(token, token.replaceFirst("^(\\w+\\.\\w+\\.).+", "$1*")).distinct());
         };
         return names.map(name -> name.toLowerCase(Locale.ROOT));
     }
@@ -128,27 +128,27 @@ public record NewFields(int level, Set<String> names) {
                 .collect(Collectors.toMap(value -> value.getName().toLowerCase(Locale.ROOT), NewValue::getSinceLevel));
     }
 
-    private static List<Place> placesIn(Descriptor type) {
-        List<Place> known = PLACES.get(type);
-        if (known == null) {
-            known = findPlaces(type);
-            PLACES.put(type, known);
+    private static List<GatedField> gatedFieldsOf(Descriptor type) {
+        List<GatedField> cached = GATED_FIELDS_CACHE.get(type);
+        if (cached == null) {
+            cached = findGatedFields(type);
+            GATED_FIELDS_CACHE.put(type, cached);
         }
-        return known;
+        return cached;
     }
 
     /** The recursion terminates because no message in the schema contains its own type. */
-    private static List<Place> findPlaces(Descriptor type) {
-        List<Place> places = new ArrayList<>();
+    private static List<GatedField> findGatedFields(Descriptor type) {
+        List<GatedField> gatedFields = new ArrayList<>();
         for (FieldDescriptor field : type.getFields()) {
             int level = FeatureLevel.of(field.getOptions().getExtension(FeatureOptions.sinceLevel));
-            boolean holdsNew = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-                    && !placesIn(field.getMessageType()).isEmpty();
+            boolean containsNew = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                    && !gatedFieldsOf(field.getMessageType()).isEmpty();
             Map<String, Integer> values = newValues(field);
-            if (level > FeatureLevel.FIRST || holdsNew || !values.isEmpty()) {
-                places.add(new Place(field, level, values));
+            if (level > FeatureLevel.FIRST || containsNew || !values.isEmpty()) {
+                gatedFields.add(new GatedField(field, level, values));
             }
         }
-        return List.copyOf(places);
+        return List.copyOf(gatedFields);
     }
 }

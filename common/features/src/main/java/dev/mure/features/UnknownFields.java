@@ -20,16 +20,16 @@ public final class UnknownFields {
      *
      * @param name the name of the message
      */
-    public static Optional<String> first(String name, Message message) {
+    public static Optional<String> findFirst(String name, Message message) {
         if (!message.getUnknownFields().asMap().isEmpty()) {
             return Optional.of(
                     "field " + message.getUnknownFields().asMap().keySet().iterator().next() + " of " + name);
         }
-        for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
-            if (set.getKey().getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                String path = name + '.' + set.getKey().getName();
-                for (Object inner : set.getValue() instanceof List<?> list ? list : List.of(set.getValue())) {
-                    Optional<String> found = first(path, (Message) inner);
+        for (Map.Entry<FieldDescriptor, Object> entry : message.getAllFields().entrySet()) {
+            if (entry.getKey().getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
+                String path = name + '.' + entry.getKey().getName();
+                for (Object nested : entry.getValue() instanceof List<?> list ? list : List.of(entry.getValue())) {
+                    Optional<String> found = findFirst(path, (Message) nested);
                     if (found.isPresent()) {
                         return found;
                     }

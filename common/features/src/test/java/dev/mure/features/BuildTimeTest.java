@@ -13,13 +13,13 @@ class BuildTimeTest {
     @Test
     void isThatOfTheSources() throws IOException {
         assertThat(Files.readString(Path.of("../../pom.xml")))
-                .contains("<project.build.outputTimestamp>" + BuildTime.OWN + "</project.build.outputTimestamp>");
+                .contains("<project.build.outputTimestamp>" + BuildTime.TIMESTAMP + "</project.build.outputTimestamp>");
     }
 
     @Test
     void aClockThatShowsAnEarlierTimeIsWrong() {
-        assertThat(BuildTime.objectionTo(Instant.EPOCH)).hasValueSatisfying(
+        assertThat(BuildTime.checkClock(Instant.EPOCH)).hasValueSatisfying(
                 line -> assertThat(line).contains("says 1970-01-01T00:00:00Z").contains("set it first"));
-        assertThat(BuildTime.objectionTo(Instant.now())).isEmpty();
+        assertThat(BuildTime.checkClock(Instant.now())).isEmpty();
     }
 }

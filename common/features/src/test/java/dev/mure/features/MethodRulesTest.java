@@ -23,18 +23,18 @@ class MethodRulesTest {
     void aRequestLeadsToItsMethod() {
         MethodDescriptor create = MethodRules.controlMethodOf(CreateServiceRequest.getDefaultInstance());
         assertThat(create.getName()).isEqualTo("CreateService");
-        assertThat(MethodRules.changes(create)).isTrue();
-        assertThat(MethodRules.leaderAnswers(create)).isTrue();
+        assertThat(MethodRules.isMutating(create)).isTrue();
+        assertThat(MethodRules.requiresLeader(create)).isTrue();
     }
 
     @Test
     void whatOnlyLooksByItsNameDoesSoByTheSchema() {
         for (MethodDescriptor method : GetServiceRequest.getDescriptor().getFile().findServiceByName("Control")
                 .getMethods()) {
-            if (MethodRules.onlyLooks(method.getName())) {
+            if (MethodRules.isReadOnly(method.getName())) {
                 assertThat(method.getOptions().getIdempotencyLevel()).as(method.getName())
                         .isEqualTo(IdempotencyLevel.NO_SIDE_EFFECTS);
-                assertThat(MethodRules.leaderAnswers(method)).as(method.getName()).isFalse();
+                assertThat(MethodRules.requiresLeader(method)).as(method.getName()).isFalse();
             }
         }
     }

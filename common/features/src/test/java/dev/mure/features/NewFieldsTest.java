@@ -23,15 +23,15 @@ class NewFieldsTest {
 
     @Test
     void aConstraintOnAnyEngineLabelIsNew() {
-        assertThat(NewFields.in(Placement.newBuilder().addConstraints("engine.labels.a.b==c").build()).level())
+        assertThat(NewFields.of(Placement.newBuilder().addConstraints("engine.labels.a.b==c").build()).level())
                 .isEqualTo(10);
-        assertThat(NewFields.in(Placement.newBuilder().addConstraints("node.labels.a.b==c").build()).level())
+        assertThat(NewFields.of(Placement.newBuilder().addConstraints("node.labels.a.b==c").build()).level())
                 .isEqualTo(1);
     }
 
     @Test
     void findsWhatIsSetHoweverDeepItLies() {
-        assertThat(NewFields.in(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(true)))).isEqualTo(
+        assertThat(NewFields.of(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(true)))).isEqualTo(
                 new NewFields(2, Set.of("transactions.mutations.put_revision.task.container.read_only")));
     }
 
@@ -39,42 +39,42 @@ class NewFieldsTest {
     void tellsPeopleWhatAChangeIsAbout() {
         Mutation.Builder secret = Mutation.newBuilder();
         secret.getPutObjectBuilder().getSecretBuilder();
-        assertThat(NewFields.in(Transaction.newBuilder().addMutations(secret).build()).summary()).isEqualTo("secret");
+        assertThat(NewFields.of(Transaction.newBuilder().addMutations(secret).build()).summary()).isEqualTo("secret");
         Mutation.Builder removal = Mutation.newBuilder().setRemoveObject("o1");
-        assertThat(NewFields.in(Transaction.newBuilder().addMutations(removal).build()).summary())
+        assertThat(NewFields.of(Transaction.newBuilder().addMutations(removal).build()).summary())
                 .isEqualTo("remove_object");
     }
 
     @Test
     void aKnownValueMayBeNewInAField() {
-        assertThat(NewFields.in(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
+        assertThat(NewFields.of(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
                 .isEqualTo(new NewFields(5, Set.of("protocol=udp")));
-        assertThat(NewFields.in(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP).build()))
+        assertThat(NewFields.of(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP).build()))
                 .isEqualTo(NewFields.NONE);
-        assertThat(NewFields.in(PortConfig.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
+        assertThat(NewFields.of(PortConfig.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
                 .isEqualTo(NewFields.NONE);
     }
 
     @Test
     void aTextOrAKindOfElementMayBeNewInAField() {
-        assertThat(NewFields.in(NetworkAttachment.newBuilder().setTarget("none").build()))
+        assertThat(NewFields.of(NetworkAttachment.newBuilder().setTarget("none").build()))
                 .isEqualTo(new NewFields(10, Set.of("target=none")));
-        assertThat(NewFields.in(NetworkAttachment.newBuilder().setTarget("none-such").build()))
+        assertThat(NewFields.of(NetworkAttachment.newBuilder().setTarget("none-such").build()))
                 .isEqualTo(NewFields.NONE);
         Placement placement =
                 Placement.newBuilder().addConstraints("node.role==worker").addConstraints(" Node.IP!=10.0.0.1").build();
-        assertThat(NewFields.in(placement).level()).isEqualTo(10);
-        assertThat(NewFields.in(placement).summary()).isEqualTo("constraints=node.ip");
+        assertThat(NewFields.of(placement).level()).isEqualTo(10);
+        assertThat(NewFields.of(placement).summary()).isEqualTo("constraints=node.ip");
         ResourceAmounts.Builder amounts = ResourceAmounts.newBuilder();
         amounts.addGenericResourcesBuilder().getDiscreteResourceSpecBuilder().setKind("gpu");
-        assertThat(NewFields.in(amounts.build()).level()).isEqualTo(7);
+        assertThat(NewFields.of(amounts.build()).level()).isEqualTo(7);
         amounts.addGenericResourcesBuilder().getNamedResourceSpecBuilder().setKind("gpu");
-        assertThat(NewFields.in(amounts.build()).level()).isEqualTo(10);
+        assertThat(NewFields.of(amounts.build()).level()).isEqualTo(10);
     }
 
     @Test
     void whatIsNotSetNeedsNothing() {
-        assertThat(NewFields.in(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(false))))
+        assertThat(NewFields.of(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(false))))
                 .isEqualTo(NewFields.NONE);
     }
 
@@ -83,7 +83,7 @@ class NewFieldsTest {
         OpenSession open = OpenSession.newBuilder()
                 .setDescription(NodeDescription.newBuilder().setFeatureLevel(2).setMureVersion("2"))
                 .build();
-        assertThat(NewFields.in(open)).isEqualTo(NewFields.NONE);
+        assertThat(NewFields.of(open)).isEqualTo(NewFields.NONE);
     }
 
     @Test
@@ -94,10 +94,10 @@ class NewFieldsTest {
         TaskSpec spec = TaskSpec.newBuilder()
                 .setContainer(ContainerSpec.newBuilder().setImage("web").setUnknownFields(later))
                 .build();
-        assertThat(UnknownFields.first("spec", spec)).contains("field 99 of spec.container");
-        assertThat(UnknownFields.first("spec", spec.toBuilder().clearContainer().setUnknownFields(later).build()))
+        assertThat(UnknownFields.findFirst("spec", spec)).contains("field 99 of spec.container");
+        assertThat(UnknownFields.findFirst("spec", spec.toBuilder().clearContainer().setUnknownFields(later).build()))
                 .contains("field 99 of spec");
-        assertThat(UnknownFields.first("spec", TaskSpec.getDefaultInstance())).isEmpty();
+        assertThat(UnknownFields.findFirst("spec", TaskSpec.getDefaultInstance())).isEmpty();
     }
 
     private static Batch entry(ContainerSpec.Builder container) {

@@ -60,7 +60,7 @@ class SchemaTest {
     }
 
     static Stream<Released> levels() {
-        return IntStream.range(FeatureLevel.FIRST, FeatureLevel.OWN).mapToObj(level -> {
+        return IntStream.range(FeatureLevel.FIRST, FeatureLevel.CURRENT).mapToObj(level -> {
             Released released = new Released(level, new HashMap<>(), new HashMap<>());
             for (FileDescriptor file : released("level-" + level + ".protoset")) {
                 file.getMessageTypes().forEach(released::note);
@@ -146,7 +146,7 @@ class SchemaTest {
                 assertThat(field.getOptions().getExtension(FeatureOptions.sinceLevel))
                         .as("since_level of %s", field.getFullName())
                         .matches(since -> since == FeatureLevel.FIRST
-                                || (since > released.level && since <= FeatureLevel.OWN));
+                                || (since > released.level && since <= FeatureLevel.CURRENT));
             } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
                 check(released, field.getMessageType(), seen);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.ENUM) {

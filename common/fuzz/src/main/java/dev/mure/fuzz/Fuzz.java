@@ -24,23 +24,23 @@ public final class Fuzz {
     private static final int RUNS = Integer.getInteger("mure.fuzz.runs", 200);
     private static final long SEED = Long.getLong("mure.seed", 1);
     /** Maximum time for one input, generous enough for a busy host. */
-    private static final Duration LONG = Duration.ofSeconds(5);
-    private static final int SHOWN = 2_000;
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final int MAX_SHOWN_LENGTH = 2_000;
 
-    private final Set<Class<? extends Exception>> refusals;
+    private final Set<Class<? extends Exception>> allowedExceptions;
 
-    private Fuzz(Set<Class<? extends Exception>> refusals) {
-        this.refusals = refusals;
+    private Fuzz(Set<Class<? extends Exception>> allowedExceptions) {
+        this.allowedExceptions = allowedExceptions;
     }
 
     /** Creates a fuzzer that allows the parser to throw these exceptions and their subclasses. */
     @SafeVarargs
-    public static Fuzz refusing(Class<? extends Exception>... refusals) {
-        Set<Class<? extends Exception>> all = new HashSet<>();
-        for (Class<? extends Exception> refusal : refusals) {
-            all.add(refusal);
+    public static Fuzz allowing(Class<? extends Exception>... allowedExceptions) {
+        Set<Class<? extends Exception>> types = new HashSet<>();
+        for (Class<? extends Exception> exceptionType : allowedExceptions) {
+            types.add(exceptionType);
         }
-        return new Fuzz(Set.copyOf(all));
+        return new Fuzz(Set.copyOf(types));
     }
 
     /** Returns the number of inputs that a test generates. */
@@ -54,47 +54,47 @@ public final class Fuzz {
     }
 
     /** Feeds the parser the valid strings unchanged, then mutated. */
-    public void texts(List<String> good, Parser<String> parser) {
-        texts(good, RUNS, parser);
+    public void fuzzStrings(List<String> validInputs, Parser<String> parser) {
+        fuzzStrings(validInputs, RUNS, parser);
     }
 
     /** Feeds the parser the valid strings unchanged, then the given number of mutations. */
-    public void texts(List<String> good, int runs, Parser<String> parser) {
-        for (String text : good) {
+    public void fuzzStrings(List<String> validInputs, int runs, Parser<String> parser) {
+        for (String text : validInputs) {
             feed(parser, text, -1);
         }
         for (int run = 0; run < runs; run++) {
-            feed(parser, new InputMutator(random(run)).text(good), run);
+            feed(parser, new InputMutator(random(run)).mutateString(validInputs), run);
         }
     }
 
     /** Feeds the parser the valid byte arrays unchanged, then mutated. */
-    public void bytes(List<byte[]> good, Parser<byte[]> parser) {
-        bytes(good, RUNS, parser);
+    public void fuzzBytes(List<byte[]> validInputs, Parser<byte[]> parser) {
+        fuzzBytes(validInputs, RUNS, parser);
     }
 
     /** Feeds the parser the valid byte arrays unchanged, then the given number of mutations. */
-    public void bytes(List<byte[]> good, int runs, Parser<byte[]> parser) {
-        for (byte[] bytes : good) {
+    public void fuzzBytes(List<byte[]> validInputs, int runs, Parser<byte[]> parser) {
+        for (byte[] bytes : validInputs) {
             feed(parser, bytes, -1);
         }
         for (int run = 0; run < runs; run++) {
-            feed(parser, new InputMutator(random(run)).bytes(good), run);
+            feed(parser, new InputMutator(random(run)).mutateBytes(validInputs), run);
         }
     }
 
     private <T> void feed(Parser<T> parser, T input, int run) {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
             parser.parse(input);
         } catch (Throwable e) {
-            if (refusals.stream().noneMatch(refusal -> refusal.isInstance(e))) {
-                throw new AssertionError(describe(run) + ": " + e + " for " + shown(input), e);
+            if (allowedExceptions.stream().noneMatch(exceptionType -> exceptionType.isInstance(e))) {
+                throw new AssertionError(describe(run) + ": " + e + " for " + describe(input), e);
             }
         }
-        Duration took = Duration.ofNanos(System.nanoTime() - began);
-        if (took.compareTo(LONG) > 0) {
-            throw new AssertionError(describe(run) + ": took " + took + " for " + shown(input));
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        if (elapsed.compareTo(TIMEOUT) > 0) {
+            throw new AssertionError(describe(run) + ": took " + elapsed + " for " + describe(input));
         }
     }
 
@@ -102,10 +102,10 @@ public final class Fuzz {
         return "run " + run + " of 'mvn test -Dgroups=random -Dmure.seed=" + SEED + " -Dmure.fuzz.runs=" + RUNS + "'";
     }
 
-    private static String shown(Object input) {
+    private static String describe(Object input) {
         String text = input instanceof byte[] bytes
                 ? bytes.length + " bytes " + Base64.getEncoder().encodeToString(bytes)
                 : new String(((String) input).getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
-        return text.length() > SHOWN ? text.substring(0, SHOWN) + "… (" + text.length() + " characters)" : text;
+        return text.length() > MAX_SHOWN_LENGTH ? text.substring(0, MAX_SHOWN_LENGTH) + "… (" + text.length() + " characters)" : text;
     }
 }

@@ -10,16 +10,16 @@ import java.util.Random;
  */
 final class InputMutator {
 
-    private static final int MOST_CHANGES = 4;
-    private static final int LONGEST = 20_000;
-    private static final List<String> ODD = List.of("", " ", "\0", "\n", "\r\n", "\t", "-", "--", "=", ",", ":", "::",
+    private static final int MAX_MUTATIONS = 4;
+    private static final int MAX_LENGTH = 20_000;
+    private static final List<String> SPECIAL_STRINGS = List.of("", " ", "\0", "\n", "\r\n", "\t", "-", "--", "=", ",", ":", "::",
             "/",
             "//", "..", "\\", "\"", "'", "{", "}", "{{", "}}", "[", "]", "[]", "{}", "null", "true", "NaN", "Infinity",
             "0", "-0", "-1", "1e9", "1e999999999", "1E-999999999", "2147483648", "-2147483649", "9223372036854775808",
             "18446744073709551616", "99999999999999999999999999999999999999", "0x10", "١٢٣", "µ", "ß", "İ", "é", "🂡",
             "\uD800", "\uDC00", "\uFEFF", "\u202E", "%s", "%n", "${x}", "$(x)", "`x`", "{\"a\":", "[[[[[[[[[[",
             "\u0085");
-    private static final int[] ODD_NUMBERS =
+    private static final int[] BOUNDARY_NUMBERS =
             {0, 1, -1, 127, 128, 255, 256, 65_535, 65_536, Integer.MAX_VALUE, Integer.MIN_VALUE, 1 << 24, -2};
 
     private final Random random;
@@ -28,18 +28,18 @@ final class InputMutator {
         this.random = random;
     }
 
-    String text(List<String> good) {
-        StringBuilder text = new StringBuilder(any(good));
-        for (int changes = 1 + random.nextInt(MOST_CHANGES); changes > 0; changes--) {
+    String mutateString(List<String> validInputs) {
+        StringBuilder text = new StringBuilder(pick(validInputs));
+        for (int mutations = 1 + random.nextInt(MAX_MUTATIONS); mutations > 0; mutations--) {
             int from = random.nextInt(text.length() + 1);
             int to = from + random.nextInt(text.length() - from + 1);
             switch (random.nextInt(8)) {
                 case 0 -> text.delete(from, to);
-                case 1 -> text.insert(from, any(ODD));
-                case 2 -> text.replace(from, to, any(ODD));
+                case 1 -> text.insert(from, pick(SPECIAL_STRINGS));
+                case 2 -> text.replace(from, to, pick(SPECIAL_STRINGS));
                 case 3 -> text.insert(to, text.substring(from, to));
                 case 4 -> repeat(text, from, to);
-                case 5 -> text.insert(from, part(any(good)));
+                case 5 -> text.insert(from, randomSubstring(pick(validInputs)));
                 case 6 -> text.insert(from, Character.toString(random.nextInt(Character.MAX_CODE_POINT)));
                 default -> {
                     if (from < text.length()) {
@@ -52,62 +52,62 @@ final class InputMutator {
     }
 
     private void repeat(StringBuilder text, int from, int to) {
-        String part = to > from ? text.substring(from, to) : any(ODD);
-        if (!part.isEmpty() && text.length() < LONGEST) {
-            text.insert(from, part.repeat(1 + random.nextInt(Math.max(1, LONGEST / part.length()))));
+        String part = to > from ? text.substring(from, to) : pick(SPECIAL_STRINGS);
+        if (!part.isEmpty() && text.length() < MAX_LENGTH) {
+            text.insert(from, part.repeat(1 + random.nextInt(Math.max(1, MAX_LENGTH / part.length()))));
         }
     }
 
-    private String part(String text) {
+    private String randomSubstring(String text) {
         int from = random.nextInt(text.length() + 1);
         return text.substring(from, from + random.nextInt(text.length() - from + 1));
     }
 
-    byte[] bytes(List<byte[]> good) {
-        byte[] bytes = any(good).clone();
-        for (int changes = 1 + random.nextInt(MOST_CHANGES); changes > 0; changes--) {
+    byte[] mutateBytes(List<byte[]> validInputs) {
+        byte[] bytes = pick(validInputs).clone();
+        for (int mutations = 1 + random.nextInt(MAX_MUTATIONS); mutations > 0; mutations--) {
             int from = random.nextInt(bytes.length + 1);
             int to = from + random.nextInt(bytes.length - from + 1);
             switch (random.nextInt(7)) {
                 case 0 -> bytes = Arrays.copyOf(bytes, from);
-                case 1 -> bytes = joined(Arrays.copyOf(bytes, from), Arrays.copyOfRange(bytes, to, bytes.length));
-                case 2 -> bytes = joined(Arrays.copyOf(bytes, to), Arrays.copyOfRange(bytes, from, bytes.length));
-                case 3 -> bytes = joined(Arrays.copyOf(bytes, from), any(good));
+                case 1 -> bytes = concat(Arrays.copyOf(bytes, from), Arrays.copyOfRange(bytes, to, bytes.length));
+                case 2 -> bytes = concat(Arrays.copyOf(bytes, to), Arrays.copyOfRange(bytes, from, bytes.length));
+                case 3 -> bytes = concat(Arrays.copyOf(bytes, from), pick(validInputs));
                 case 4 -> {
                     byte[] noise = new byte[random.nextInt(16)];
                     random.nextBytes(noise);
-                    bytes = joined(joined(Arrays.copyOf(bytes, from), noise),
+                    bytes = concat(concat(Arrays.copyOf(bytes, from), noise),
                             Arrays.copyOfRange(bytes, from, bytes.length));
                 }
-                case 5 -> number(bytes, from);
+                case 5 -> writeBoundaryNumber(bytes, from);
                 default -> {
                     if (from < bytes.length) {
                         bytes[from] ^= (byte) (1 << random.nextInt(8));
                     }
                 }
             }
-            if (bytes.length > LONGEST) {
-                bytes = Arrays.copyOf(bytes, LONGEST);
+            if (bytes.length > MAX_LENGTH) {
+                bytes = Arrays.copyOf(bytes, MAX_LENGTH);
             }
         }
         return bytes;
     }
 
     /** Writes a boundary value at the offset, where a length field might be. */
-    private void number(byte[] bytes, int at) {
-        int number = ODD_NUMBERS[random.nextInt(ODD_NUMBERS.length)];
-        for (int i = 0; i < Integer.BYTES && at + i < bytes.length; i++) {
-            bytes[at + i] = (byte) (number >>> (8 * (Integer.BYTES - 1 - i)));
+    private void writeBoundaryNumber(byte[] bytes, int offset) {
+        int number = BOUNDARY_NUMBERS[random.nextInt(BOUNDARY_NUMBERS.length)];
+        for (int i = 0; i < Integer.BYTES && offset + i < bytes.length; i++) {
+            bytes[offset + i] = (byte) (number >>> (8 * (Integer.BYTES - 1 - i)));
         }
     }
 
-    private static byte[] joined(byte[] one, byte[] other) {
-        byte[] both = Arrays.copyOf(one, one.length + other.length);
-        System.arraycopy(other, 0, both, one.length, other.length);
-        return both;
+    private static byte[] concat(byte[] first, byte[] second) {
+        byte[] result = Arrays.copyOf(first, first.length + second.length);
+        System.arraycopy(second, 0, result, first.length, second.length);
+        return result;
     }
 
-    private <T> T any(List<T> list) {
+    private <T> T pick(List<T> list) {
         return list.get(random.nextInt(list.size()));
     }
 }

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 public record AddressRange(int first, int prefix) {
 
     private static final int BITS = 32;
-    private static final Pattern TEXT =
+    private static final Pattern CIDR =
             Pattern.compile("([0-9]{1,3})\\.([0-9]{1,3})\\.([0-9]{1,3})\\.([0-9]{1,3})(?:/([0-9]{1,2}))?");
 
     public AddressRange {
@@ -25,7 +25,7 @@ public record AddressRange(int first, int prefix) {
      * length is a /32. Returns empty for invalid input.
      */
     public static Optional<AddressRange> parse(String text) {
-        Matcher matcher = TEXT.matcher(text.strip());
+        Matcher matcher = CIDR.matcher(text.strip());
         if (!matcher.matches()) {
             return Optional.empty();
         }
@@ -46,11 +46,11 @@ public record AddressRange(int first, int prefix) {
     }
 
     /** Returns the address at the zero-based index. */
-    public String address(long place) {
-        if (place < 0 || place >= size()) {
-            throw new IllegalArgumentException(this + " has no address number " + place);
+    public String address(long index) {
+        if (index < 0 || index >= size()) {
+            throw new IllegalArgumentException(this + " has no address number " + index);
         }
-        return text(first + (int) place);
+        return formatAddress(first + (int) index);
     }
 
     public boolean contains(AddressRange other) {
@@ -62,24 +62,24 @@ public record AddressRange(int first, int prefix) {
     }
 
     /** Splits the range into subnets with the given prefix length, and returns the one at the zero-based index. */
-    public AddressRange part(int partPrefix, int number) {
-        if (partPrefix < prefix || number < 0 || number >= 1L << (partPrefix - prefix)) {
-            throw new IllegalArgumentException(this + " has no part " + number + " of /" + partPrefix);
+    public AddressRange subnet(int subnetPrefix, int index) {
+        if (subnetPrefix < prefix || index < 0 || index >= 1L << (subnetPrefix - prefix)) {
+            throw new IllegalArgumentException(this + " has no part " + index + " of /" + subnetPrefix);
         }
-        return new AddressRange((int) (first + number * (1L << (BITS - partPrefix))), partPrefix);
+        return new AddressRange((int) (first + index * (1L << (BITS - subnetPrefix))), subnetPrefix);
     }
 
     private static int mask(int prefix) {
         return prefix == 0 ? 0 : -1 << (BITS - prefix);
     }
 
-    private static String text(int address) {
+    private static String formatAddress(int address) {
         return (address >>> 24) + "." + ((address >>> 16) & 255) + "." + ((address >>> 8) & 255) + "."
                 + (address & 255);
     }
 
     @Override
     public String toString() {
-        return text(first) + "/" + prefix;
+        return formatAddress(first) + "/" + prefix;
     }
 }

@@ -35,7 +35,7 @@ public final class DataDirectory {
     /** Opens the directory, creating it with owner-only permissions if it does not exist. */
     public static DataDirectory open(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
-            makePrivate(path);
+            createPrivateDirectory(path);
         }
         return new DataDirectory(path.toAbsolutePath().normalize());
     }
@@ -45,10 +45,10 @@ public final class DataDirectory {
      * otherwise {@code mure} in the user's data directory according to the XDG Base Directory Specification.
      */
     public static Path defaultPath(Map<String, String> environment, String user, Path home) {
-        Optional<Path> named =
+        Optional<Path> configured =
                 Optional.ofNullable(environment.get("MURE_DATA_DIR")).filter(dir -> !dir.isEmpty()).map(Path::of);
-        if (named.isPresent()) {
-            return named.get();
+        if (configured.isPresent()) {
+            return configured.get();
         }
         if (user.equals("root")) {
             return Path.of("/var/lib/mure");
@@ -74,13 +74,13 @@ public final class DataDirectory {
     public Path privateDirectory(String name) throws IOException {
         Path directory = path.resolve(name);
         if (!Files.isDirectory(directory)) {
-            makePrivate(directory);
-            DirectoryOwner.take(directory);
+            createPrivateDirectory(directory);
+            DirectoryOwner.inherit(directory);
         }
         return directory;
     }
 
-    private static void makePrivate(Path directory) throws IOException {
+    private static void createPrivateDirectory(Path directory) throws IOException {
         Files.createDirectories(directory,
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }
@@ -89,8 +89,8 @@ public final class DataDirectory {
      * Transfers the files that root wrote here to the directory's owner, because root may run manager commands on a
      * system service's directory. The agent's subdirectory stays owned by root, because root executes its content.
      */
-    public void leaveToOwner() throws IOException {
-        DirectoryOwner.takeAll(path, path.resolve("agent"));
+    public void restoreOwnership() throws IOException {
+        DirectoryOwner.inheritRecursively(path, path.resolve("agent"));
     }
 
     /** Returns the path of a file or subdirectory. */
@@ -103,10 +103,10 @@ public final class DataDirectory {
      *
      * @throws IOException if the directory is not writable, or the file contains no valid id
      */
-    public String nodeId(RandomGenerator source) throws IOException {
+    public String nodeId(RandomGenerator random) throws IOException {
         Path file = path.resolve("node");
         if (!Files.exists(file)) {
-            DurableFile.createIfAbsent(file, ID_PREFIX + RandomId.next(source) + "\n");
+            DurableFile.createIfAbsent(file, ID_PREFIX + RandomId.next(random) + "\n");
         }
         String content = Files.readString(file).strip();
         String id = content.startsWith(ID_PREFIX) ? content.substring(ID_PREFIX.length()) : "";
@@ -118,7 +118,7 @@ public final class DataDirectory {
     }
 
     /** Deletes the node id, so that the next call of {@link #nodeId} generates a new one. */
-    public void forgetNodeId() throws IOException {
+    public void deleteNodeId() throws IOException {
         Files.deleteIfExists(path.resolve("node"));
     }
 
@@ -128,10 +128,10 @@ public final class DataDirectory {
      * @param component for example {@code manager}
      * @return empty if another process holds the lock
      */
-    public Optional<FileLock> lock(String part) throws IOException {
+    public Optional<FileLock> lock(String component) throws IOException {
         FileChannel channel =
-                FileChannel.open(path.resolve(part + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        DirectoryOwner.take(path.resolve(part + ".lock"));
+                FileChannel.open(path.resolve(component + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        DirectoryOwner.inherit(path.resolve(component + ".lock"));
         Optional<FileLock> lock = tryLock(channel);
         if (lock.isEmpty()) {
             channel.close();
@@ -145,8 +145,8 @@ public final class DataDirectory {
      *
      * @param locks {@code /proc/locks}
      */
-    static boolean isClaimed(Path directory, String part, Path locks) throws IOException {
-        Path file = directory.resolve(part + ".lock");
+    static boolean isLocked(Path directory, String component, Path locks) throws IOException {
+        Path file = directory.resolve(component + ".lock");
         if (!Files.exists(file) || !Files.exists(locks)) {
             return false;
         }

@@ -7,16 +7,16 @@ import java.util.function.LongSupplier;
 public final class Deadline {
 
     private final LongSupplier nanoTime;
-    private final long end;
+    private final long expiryNanos;
 
     private Deadline(Duration timeout, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        end = nanoTime.getAsLong() + timeout.toNanos();
+        expiryNanos = nanoTime.getAsLong() + timeout.toNanos();
     }
 
     /** Returns a deadline that expires after the timeout. */
-    public static Deadline in(Duration timeout) {
-        return in(timeout, System::nanoTime);
+    public static Deadline after(Duration timeout) {
+        return after(timeout, System::nanoTime);
     }
 
     /**
@@ -24,25 +24,25 @@ public final class Deadline {
      *
      * @param nanoTime a clock like {@link System#nanoTime}
      */
-    public static Deadline in(Duration timeout, LongSupplier nanoTime) {
+    public static Deadline after(Duration timeout, LongSupplier nanoTime) {
         return new Deadline(timeout, nanoTime);
     }
 
-    public boolean isOver() {
-        return nanoTime.getAsLong() - end >= 0;
+    public boolean isExpired() {
+        return nanoTime.getAsLong() - expiryNanos >= 0;
     }
 
     /**
      * Returns the remaining time, at least one nanosecond, because some APIs treat a zero timeout as unlimited and
      * others reject it.
      */
-    public Duration left() {
-        return Duration.ofNanos(Math.max(1, end - nanoTime.getAsLong()));
+    public Duration remaining() {
+        return Duration.ofNanos(Math.max(1, expiryNanos - nanoTime.getAsLong()));
     }
 
     /** Returns the remaining time capped at {@code max}, for a step that must not use all of it. */
-    public Duration left(Duration atMost) {
-        Duration left = left();
-        return left.compareTo(atMost) < 0 ? left : atMost;
+    public Duration remaining(Duration max) {
+        Duration remaining = remaining();
+        return remaining.compareTo(max) < 0 ? remaining : max;
     }
 }

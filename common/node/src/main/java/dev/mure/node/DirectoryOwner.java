@@ -22,13 +22,13 @@ final class DirectoryOwner {
     private DirectoryOwner() {}
 
     /** Transfers a file or directory that root just created to the owner of its parent directory. */
-    static void take(Path made) throws IOException {
-        PosixFileAttributes own =
-                Files.readAttributes(made, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-        PosixFileAttributes directory = Files.readAttributes(DurableFile.directoryOf(made), PosixFileAttributes.class);
-        if (own.owner().getName().equals(ROOT) && !directory.owner().equals(own.owner())) {
+    static void inherit(Path created) throws IOException {
+        PosixFileAttributes fileAttributes =
+                Files.readAttributes(created, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        PosixFileAttributes directory = Files.readAttributes(DurableFile.directoryOf(created), PosixFileAttributes.class);
+        if (fileAttributes.owner().getName().equals(ROOT) && !directory.owner().equals(fileAttributes.owner())) {
             PosixFileAttributeView view =
-                    Files.getFileAttributeView(made, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+                    Files.getFileAttributeView(created, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
             view.setGroup(directory.group());
             view.setOwner(directory.owner());
         }
@@ -40,28 +40,28 @@ final class DirectoryOwner {
      *
      * @param except a subdirectory that is left unchanged
      */
-    static void takeAll(Path directory, Path except) throws IOException {
+    static void inheritRecursively(Path directory, Path except) throws IOException {
         // Only root can transfer root's files, such as the socket of an agent on the same node.
         if (!ROOT.equals(System.getProperty("user.name")) || Files.getOwner(directory).getName().equals(ROOT)) {
             return;
         }
         Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
-            public FileVisitResult preVisitDirectory(Path inside, BasicFileAttributes attributes) throws IOException {
-                if (inside.equals(except)) {
+            public FileVisitResult preVisitDirectory(Path entry, BasicFileAttributes attributes) throws IOException {
+                if (entry.equals(except)) {
                     return FileVisitResult.SKIP_SUBTREE;
                 }
-                return inside.equals(directory) ? FileVisitResult.CONTINUE : visitFile(inside, attributes);
+                return entry.equals(directory) ? FileVisitResult.CONTINUE : visitFile(entry, attributes);
             }
 
             @Override
-            public FileVisitResult visitFile(Path inside, BasicFileAttributes attributes) throws IOException {
-                take(inside);
+            public FileVisitResult visitFile(Path entry, BasicFileAttributes attributes) throws IOException {
+                inherit(entry);
                 return FileVisitResult.CONTINUE;
             }
 
             @Override
-            public FileVisitResult visitFileFailed(Path inside, IOException failure) throws IOException {
+            public FileVisitResult visitFileFailed(Path entry, IOException failure) throws IOException {
                 if (failure instanceof NoSuchFileException) {
                     return FileVisitResult.CONTINUE;
                 }

@@ -24,21 +24,21 @@ public final class DurableFile {
 
     /** Replaces the file's content. */
     public static void replace(Path file, String content) throws IOException {
-        Path temporary = writeBeside(file, content);
+        Path temporary = writeTemporary(file, content);
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         syncDirectory(directoryOf(file));
     }
 
     /** Replaces the content of an existing file, preserving its owner, group and permissions. */
     public static void replaceContent(Path file, String content) throws IOException {
-        PosixFileAttributes before = Files.readAttributes(file, PosixFileAttributes.class);
-        Path temporary = writeBeside(file, content);
+        PosixFileAttributes original = Files.readAttributes(file, PosixFileAttributes.class);
+        Path temporary = writeTemporary(file, content);
         try {
-            PosixFileAttributeView after =
+            PosixFileAttributeView view =
                     Files.getFileAttributeView(temporary, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
-            after.setGroup(before.group());
-            after.setOwner(before.owner());
-            after.setPermissions(before.permissions());
+            view.setGroup(original.group());
+            view.setOwner(original.owner());
+            view.setPermissions(original.permissions());
             Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } finally {
             Files.deleteIfExists(temporary);
@@ -52,7 +52,7 @@ public final class DurableFile {
      * @return true if this call created the file
      */
     public static boolean createIfAbsent(Path file, String content) throws IOException {
-        Path temporary = writeBeside(file, content);
+        Path temporary = writeTemporary(file, content);
         try {
             // A hard link, unlike a rename, fails when the target exists.
             Files.createLink(file, temporary);
@@ -72,7 +72,7 @@ public final class DurableFile {
         }
     }
 
-    private static Path writeBeside(Path file, String content) throws IOException {
+    private static Path writeTemporary(Path file, String content) throws IOException {
         Path temporary = Files.createTempFile(directoryOf(file), file.getFileName() + ".", ".tmp");
         try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
             ByteBuffer bytes = ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8));
@@ -81,7 +81,7 @@ public final class DurableFile {
             }
             channel.force(true);
         }
-        DirectoryOwner.take(temporary);
+        DirectoryOwner.inherit(temporary);
         return temporary;
     }
 

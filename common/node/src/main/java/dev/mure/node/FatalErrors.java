@@ -13,7 +13,7 @@ public final class FatalErrors {
     private FatalErrors() {}
 
     /** Installs the default handler for uncaught exceptions. */
-    public static void endTheProcess() {
+    public static void install() {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
             try { // Do not use a logger, because it may be the class that failed to load.
                 System.err.println("Thread " + thread.getName() + " failed:");

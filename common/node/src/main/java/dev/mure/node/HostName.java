@@ -11,7 +11,7 @@ public final class HostName {
     private HostName() {}
 
     /** Returns the kernel's host name, without querying a name service. */
-    public static String ofThisMachine() {
+    public static String local() {
         try {
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
         } catch (IOException e) {

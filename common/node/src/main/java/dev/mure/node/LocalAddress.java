@@ -17,10 +17,10 @@ public final class LocalAddress {
      *
      * @throws IOException if there is no route
      */
-    public static String towards(NodeAddress other) throws IOException {
+    public static String towards(NodeAddress remote) throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
-            socket.connect(other.lookUp().getFirst());
-            return text(socket.getLocalAddress());
+            socket.connect(remote.resolve().getFirst());
+            return format(socket.getLocalAddress());
         }
     }
 
@@ -37,7 +37,7 @@ public final class LocalAddress {
      * Formats an address without its zone, which has a different name on other hosts, and with a run of IPv6 zeros
      * compressed.
      */
-    private static String text(InetAddress address) {
+    private static String format(InetAddress address) {
         String text = address.getHostAddress().replaceFirst("%.*", "");
         return address instanceof Inet4Address ? text : text.replaceFirst("(?:(?:^|:)0){2,}(?::|$)", "::");
     }

@@ -13,12 +13,12 @@ public final class LocalSubnets {
     /** Returns the local subnet that contains the address; empty if there is none. */
     public static Optional<AddressRange> of(InetAddress address) {
         try {
-            Optional<AddressRange> wanted = AddressRange.parse(address.getHostAddress());
+            Optional<AddressRange> target = AddressRange.parse(address.getHostAddress());
             return NetworkInterface.networkInterfaces()
-                    .flatMap(found -> found.getInterfaceAddresses().stream())
-                    .flatMap(own -> AddressRange
-                            .parse(own.getAddress().getHostAddress() + "/" + own.getNetworkPrefixLength()).stream())
-                    .filter(range -> wanted.filter(range::contains).isPresent())
+                    .flatMap(networkInterface -> networkInterface.getInterfaceAddresses().stream())
+                    .flatMap(interfaceAddress -> AddressRange
+                            .parse(interfaceAddress.getAddress().getHostAddress() + "/" + interfaceAddress.getNetworkPrefixLength()).stream())
+                    .filter(range -> target.filter(range::contains).isPresent())
                     .findFirst();
         } catch (SocketException e) {
             return Optional.empty();

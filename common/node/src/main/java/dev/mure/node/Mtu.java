@@ -9,8 +9,8 @@ public final class Mtu {
     public static final String OPTION = "com.docker.network.driver.mtu";
 
     /** The packet size that every IPv4 host must accept. */
-    public static final int SMALLEST = 576;
-    public static final int LARGEST = 65_535;
+    public static final int MIN = 576;
+    public static final int MAX = 65_535;
 
     private Mtu() {}
 
@@ -20,6 +20,6 @@ public final class Mtu {
             return OptionalInt.empty();
         }
         int size = Integer.parseInt(text);
-        return size >= SMALLEST && size <= LARGEST ? OptionalInt.of(size) : OptionalInt.empty();
+        return size >= MIN && size <= MAX ? OptionalInt.of(size) : OptionalInt.empty();
     }
 }

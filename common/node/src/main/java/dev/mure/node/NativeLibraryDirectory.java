@@ -11,7 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
  */
 public final class NativeLibraryDirectory {
 
-    private static final String OF_NETTY = "io.netty.native.workdir";
+    private static final String NETTY_WORKDIR_PROPERTY = "io.netty.native.workdir";
 
     private NativeLibraryDirectory() {}
 
@@ -19,10 +19,10 @@ public final class NativeLibraryDirectory {
      * Switches to the fallback directory if the temporary directory does not allow execution. Must be called before any
      * connection is opened.
      */
-    public static void choose(Path other) {
-        if (System.getProperty(OF_NETTY) == null && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
-                && canExecute(other)) {
-            System.setProperty(OF_NETTY, other.toString());
+    public static void configure(Path fallback) {
+        if (System.getProperty(NETTY_WORKDIR_PROPERTY) == null && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
+                && canExecute(fallback)) {
+            System.setProperty(NETTY_WORKDIR_PROPERTY, fallback.toString());
         }
     }
 

@@ -18,9 +18,9 @@ public record NetworkTools(Path root) {
             List.of("usr/local/sbin", "usr/local/bin", "usr/sbin", "usr/bin", "sbin", "bin");
 
     /** Returns the path of the executable, if it is installed. */
-    public Optional<Path> find(String program) {
+    public Optional<Path> find(String executable) {
         return DIRECTORIES.stream()
-                .map(directory -> root.resolve(directory).resolve(program))
+                .map(directory -> root.resolve(directory).resolve(executable))
                 .filter(Files::isExecutable)
                 .findFirst();
     }

@@ -17,23 +17,23 @@ import java.util.regex.Pattern;
 public record NodeAddress(String host, int port) {
 
     private static final int MAX_PORT = 65_535;
-    private static final Pattern TEXT = Pattern.compile("(\\[[^\\[\\]]+]|[^:\\[\\]]+):([0-9]{1,5})");
+    private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[[^\\[\\]]+]|[^:\\[\\]]+):([0-9]{1,5})");
     /** Allows underscores, which are invalid in domain names but occur in container names. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}");
 
     /** Parses {@code HOST:PORT}; returns empty for invalid input. */
     public static Optional<NodeAddress> parse(String text) {
-        Matcher matcher = TEXT.matcher(text);
+        Matcher matcher = HOST_AND_PORT.matcher(text);
         if (!matcher.matches()) {
             return Optional.empty();
         }
         int port = Integer.parseInt(matcher.group(2));
-        return host(matcher.group(1)).filter(_ -> port > 0 && port <= MAX_PORT)
+        return parseHost(matcher.group(1)).filter(_ -> port > 0 && port <= MAX_PORT)
                 .map(host -> new NodeAddress(host, port));
     }
 
     /** Parses a host name or IP address, which may be in brackets; returns empty for invalid input. */
-    public static Optional<String> host(String text) {
+    public static Optional<String> parseHost(String text) {
         String host = text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
         boolean bracketed = host.length() < text.length();
         return Optional.of(host).filter(_ -> isIpv6(host) || (!bracketed && NAME.matcher(host).matches()));
@@ -53,8 +53,8 @@ public record NodeAddress(String host, int port) {
     }
 
     /** Resolves the host to all of its addresses. Blocks on name resolution. */
-    public List<InetSocketAddress> lookUp() throws UnknownHostException {
-        return Arrays.stream(InetAddress.getAllByName(host)).map(found -> new InetSocketAddress(found, port)).toList();
+    public List<InetSocketAddress> resolve() throws UnknownHostException {
+        return Arrays.stream(InetAddress.getAllByName(host)).map(address -> new InetSocketAddress(address, port)).toList();
     }
 
     @Override

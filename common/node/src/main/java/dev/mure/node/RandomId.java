@@ -16,9 +16,9 @@ public final class RandomId {
     private RandomId() {}
 
     /** Returns a new id, which is unique if the generator is cryptographically secure. */
-    public static String next(RandomGenerator source) {
+    public static String next(RandomGenerator random) {
         byte[] bytes = new byte[RANDOM_BYTES];
-        source.nextBytes(bytes);
+        random.nextBytes(bytes);
         String digits = new BigInteger(1, bytes).toString(Character.MAX_RADIX);
         return digits.length() >= LENGTH
                 ? digits.substring(digits.length() - LENGTH)

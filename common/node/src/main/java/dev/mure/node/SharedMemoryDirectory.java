@@ -13,11 +13,11 @@ public final class SharedMemoryDirectory {
 
     /** Returns the node's own directory, which may not exist yet; empty if this user has no writable tmpfs. */
     public static Optional<Path> directory(String nodeId) {
-        return Stream.of("/run", "/dev/shm").map(Path::of).filter(SharedMemoryDirectory::isOpen).findFirst()
-                .map(memory -> memory.resolve("mure-" + nodeId));
+        return Stream.of("/run", "/dev/shm").map(Path::of).filter(SharedMemoryDirectory::isWritableTmpfs).findFirst()
+                .map(tmpfs -> tmpfs.resolve("mure-" + nodeId));
     }
 
-    private static boolean isOpen(Path directory) {
+    private static boolean isWritableTmpfs(Path directory) {
         try {
             return Files.isWritable(directory) && Files.getFileStore(directory).type().equals("tmpfs");
         } catch (IOException e) {

@@ -13,7 +13,7 @@ import java.util.stream.LongStream;
 public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePrefix) {
 
     /** A smaller range cannot hold even a handful of nodes. */
-    public static final int LONGEST_PREFIX = 26;
+    public static final int MAX_PREFIX = 26;
 
     /** The smallest range in which an attachable network carries 250 tasks on each of 120 nodes. */
     public static final int ATTACHABLE_PREFIX = 16;
@@ -21,7 +21,7 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
     private static final int ATTACHABLE_NODE_PREFIX = 23;
     /** Virtual IPs get a sixteenth of the range, at most a /20. */
     private static final int VIRTUAL_IP_SHARE_BITS = 4;
-    private static final int LARGEST_VIRTUAL_IP_PREFIX = 20;
+    private static final int MIN_VIRTUAL_IP_PREFIX = 20;
 
     /**
      * Creates the layout of a network that has no stored layout. Existing containers have addresses from it, so it must
@@ -48,7 +48,7 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
         int node = attachable && range.prefix() <= ATTACHABLE_PREFIX
                 ? Math.min(evenPrefix(range), ATTACHABLE_NODE_PREFIX)
                 : evenPrefix(range);
-        int virtual = Math.max(range.prefix() + VIRTUAL_IP_SHARE_BITS, LARGEST_VIRTUAL_IP_PREFIX);
+        int virtual = Math.max(range.prefix() + VIRTUAL_IP_SHARE_BITS, MIN_VIRTUAL_IP_PREFIX);
         return new SubnetLayout(range, Math.min(virtual, node), node);
     }
 
@@ -57,40 +57,40 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
     }
 
     /** Returns the highest mesh number that has a subnet. */
-    public int nodes() {
-        return (1 << (nodePrefix - range.prefix())) - virtualIpParts();
+    public int maxNodes() {
+        return (1 << (nodePrefix - range.prefix())) - virtualIpSubnets();
     }
 
     /** Returns the number of services that can have a virtual IP. */
-    public int services() {
+    public int maxServices() {
         return (int) virtualIps().size() - 2;
     }
 
     /** Returns the range of virtual IPs; its first and last addresses are not assigned. */
     public AddressRange virtualIps() {
-        return range.part(virtualIpPrefix, 0);
+        return range.subnet(virtualIpPrefix, 0);
     }
 
-    public AddressRange ofNode(int number) {
-        if (number < 1) {
-            throw new IllegalArgumentException("no number of a node: " + number);
+    public AddressRange nodeSubnet(int meshNumber) {
+        if (meshNumber < 1) {
+            throw new IllegalArgumentException("no number of a node: " + meshNumber);
         }
-        return range.part(nodePrefix, virtualIpParts() + number - 1);
+        return range.subnet(nodePrefix, virtualIpSubnets() + meshNumber - 1);
     }
 
-    private int virtualIpParts() {
+    private int virtualIpSubnets() {
         return 1 << (nodePrefix - virtualIpPrefix);
     }
 
     /** Returns the node's own address in the network. */
     public String gateway(int node) {
-        return ofNode(node).address(1);
+        return nodeSubnet(node).address(1);
     }
 
     /** Returns the half of a node's subnet from which its engine assigns addresses to standalone containers. */
-    public AddressRange attached(int node) {
-        AddressRange part = ofNode(node);
-        return part.part(part.prefix() + 1, 0);
+    public AddressRange standaloneRange(int node) {
+        AddressRange subnet = nodeSubnet(node);
+        return subnet.subnet(subnet.prefix() + 1, 0);
     }
 
     /**
@@ -98,8 +98,8 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
      *
      * @param attachable true if standalone containers may attach, which reserves half of the subnet for them
      */
-    public LongStream places(int node, boolean attachable) {
-        long size = ofNode(node).size();
+    public LongStream taskAddressIndexes(int node, boolean attachable) {
+        long size = nodeSubnet(node).size();
         return LongStream.range(attachable ? size / 2 : 2, size - 1);
     }
 }

@@ -18,8 +18,8 @@ import java.nio.charset.StandardCharsets;
 public final class SystemdNotify {
 
     private static final short AF_UNIX = 1;
-    private static final int DATAGRAM_CLOSED_ON_EXEC = 2 | 0x80000;
-    private static final int NO_SIGNAL = 0x4000;
+    private static final int SOCK_DGRAM_CLOEXEC = 2 | 0x80000;
+    private static final int MSG_NOSIGNAL = 0x4000;
     private static final int FAMILY_BYTES = 2;
 
     private SystemdNotify() {}
@@ -29,7 +29,7 @@ public final class SystemdNotify {
      *
      * @throws IOException if the notification could not be sent
      */
-    public static void ready() throws IOException {
+    public static void notifyReady() throws IOException {
         String socket = System.getenv("NOTIFY_SOCKET");
         if (socket != null) {
             send(socket, "READY=1");
@@ -41,29 +41,29 @@ public final class SystemdNotify {
      */
     static void send(String socket, String text) throws IOException {
         try {
-            call(socket, text);
+            sendDatagram(socket, text);
         } catch (Throwable e) { // Native method handles are declared to throw Throwable.
             throw new IOException("systemd can't be told that this service is ready", e);
         }
     }
 
-    private static void call(String socket, String text) throws Throwable {
+    private static void sendDatagram(String socket, String text) throws Throwable {
         byte[] path = socket.getBytes(StandardCharsets.UTF_8);
         if (socket.startsWith("@")) {
             path[0] = 0;
         }
-        try (Arena memory = Arena.ofConfined()) {
-            MemorySegment address = memory.allocate(FAMILY_BYTES + path.length + 1L);
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment address = arena.allocate(FAMILY_BYTES + path.length + 1L);
             address.set(ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.nativeOrder()), 0, AF_UNIX);
             MemorySegment.copy(path, 0, address, ValueLayout.JAVA_BYTE, FAMILY_BYTES, path.length);
-            MemorySegment message = memory.allocateFrom(text);
-            int descriptor = (int) function("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
-                    ValueLayout.JAVA_INT).invokeExact((int) AF_UNIX, DATAGRAM_CLOSED_ON_EXEC, 0);
-            long sent = (long) function("sendto", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS,
+            MemorySegment message = arena.allocateFrom(text);
+            int descriptor = (int) nativeFunction("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+                    ValueLayout.JAVA_INT).invokeExact((int) AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
+            long sent = (long) nativeFunction("sendto", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS,
                     ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT)
-                    .invokeExact(descriptor, message, message.byteSize() - 1, NO_SIGNAL, address,
+                    .invokeExact(descriptor, message, message.byteSize() - 1, MSG_NOSIGNAL, address,
                             FAMILY_BYTES + path.length);
-            int _ = (int) function("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(descriptor);
+            int _ = (int) nativeFunction("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(descriptor);
             if (sent < 0) {
                 throw new IllegalStateException("nobody listens on " + socket);
             }
@@ -71,7 +71,7 @@ public final class SystemdNotify {
     }
 
     @SuppressWarnings("restricted") // The daemons are started with native access enabled.
-    static MethodHandle function(String name, MemoryLayout result, MemoryLayout... arguments) {
+    static MethodHandle nativeFunction(String name, MemoryLayout result, MemoryLayout... arguments) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(linker.defaultLookup().findOrThrow(name),
                 FunctionDescriptor.of(result, arguments));

@@ -74,12 +74,12 @@ public final class TextFile {
     }
 
     private static String decode(byte[] bytes, int from, Charset charset) throws NotTextException {
-        ByteBuffer rest = ByteBuffer.wrap(bytes, from, bytes.length - from);
+        ByteBuffer buffer = ByteBuffer.wrap(bytes, from, bytes.length - from);
         try {
-            return charset.newDecoder().decode(rest).toString();
+            return charset.newDecoder().decode(buffer).toString();
         } catch (CharacterCodingException e) {
             // The buffer's position is where decoding failed.
-            throw notText(bytes, from, rest.position(), "is not in " + charset.name());
+            throw notText(bytes, from, buffer.position(), "is not in " + charset.name());
         }
     }
 
@@ -91,9 +91,9 @@ public final class TextFile {
         return new NotTextException("line " + line + " " + cause + ": save the file as UTF-8");
     }
 
-    private static boolean startsWith(byte[] bytes, int... mark) {
-        for (int i = 0; i < mark.length; i++) {
-            if (i >= bytes.length || (bytes[i] & 0xFF) != mark[i]) {
+    private static boolean startsWith(byte[] bytes, int... prefix) {
+        for (int i = 0; i < prefix.length; i++) {
+            if (i >= bytes.length || (bytes[i] & 0xFF) != prefix[i]) {
                 return false;
             }
         }

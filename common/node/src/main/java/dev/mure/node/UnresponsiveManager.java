@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public record UnresponsiveManager(Path root) {
 
     /** The instance for this host. */
-    public static final UnresponsiveManager HERE = new UnresponsiveManager(Path.of("/"));
+    public static final UnresponsiveManager LOCAL = new UnresponsiveManager(Path.of("/"));
 
     private static final String UNIT = "mure-manager.service";
     private static final String START_SERVICE = "its manager does not run: systemctl start mure-manager";
@@ -25,12 +25,12 @@ public record UnresponsiveManager(Path root) {
      * Returns why the manager of a data directory does not respond; empty if the directory is not a manager's or is not
      * accessible to this user.
      */
-    public Optional<String> of(Path dataDir) {
+    public Optional<String> diagnose(Path dataDir) {
         Path directory = dataDir.toAbsolutePath().normalize();
         if (!Files.exists(directory.resolve(DataDirectory.MANAGER_IDENTITY))) {
             return Optional.empty();
         }
-        if (runs(directory)) {
+        if (isRunning(directory)) {
             return Optional.of("its manager runs, but is not ready yet or has another socket: name that with --host");
         }
         return Optional.of(directory.equals(root.resolve("var/lib/mure")) && isInstalled()
@@ -38,15 +38,15 @@ public record UnresponsiveManager(Path root) {
                 : "its manager does not run: mure manager"
                         + (directory.equals(DataDirectory.defaultPath())
                                 ? ""
-                                : " --data-dir " + ShellQuoting.quoted(directory.toString())));
+                                : " --data-dir " + ShellQuoting.quote(directory.toString())));
     }
 
     /**
      * Returns the diagnosis for the systemd service, for users who cannot access its data directory; empty if there is
      * no such service or it is running.
      */
-    public Optional<String> ofService() {
-        return isNode() && !Files.exists(root.resolve("run/mure/mure.sock"))
+    public Optional<String> diagnoseService() {
+        return isServiceEnabled() && !Files.exists(root.resolve("run/mure/mure.sock"))
                 ? Optional.of(START_SERVICE)
                 : Optional.empty();
     }
@@ -55,19 +55,19 @@ public record UnresponsiveManager(Path root) {
      * True if the manager's systemd service is enabled, which 'mure swarm init' and 'join' do when they make this host
      * a node.
      */
-    public boolean isNode() {
+    public boolean isServiceEnabled() {
         return Files.exists(root.resolve("etc/systemd/system/multi-user.target.wants").resolve(UNIT),
                 LinkOption.NOFOLLOW_LINKS);
     }
 
     private boolean isInstalled() {
         return Stream.of("usr/lib/systemd/system", "lib/systemd/system", "etc/systemd/system")
-                .anyMatch(units -> Files.exists(root.resolve(units).resolve(UNIT)));
+                .anyMatch(unitDirectory -> Files.exists(root.resolve(unitDirectory).resolve(UNIT)));
     }
 
-    private boolean runs(Path directory) {
+    private boolean isRunning(Path directory) {
         try {
-            return DataDirectory.isClaimed(directory, "manager", root.resolve("proc/locks"));
+            return DataDirectory.isLocked(directory, "manager", root.resolve("proc/locks"));
         } catch (IOException e) {
             return false;
         }

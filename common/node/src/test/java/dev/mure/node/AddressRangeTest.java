@@ -39,23 +39,23 @@ class AddressRangeTest {
     @Test
     void partsOfANetworkDontOverlap() {
         SubnetLayout parts = new SubnetLayout(range("10.64.0.0/18"));
-        assertThat(parts.nodes()).isEqualTo(127);
+        assertThat(parts.maxNodes()).isEqualTo(127);
         assertThat(parts.virtualIps()).hasToString("10.64.0.0/25");
-        assertThat(parts.ofNode(1)).hasToString("10.64.0.128/25");
-        assertThat(parts.ofNode(127)).hasToString("10.64.63.128/25");
+        assertThat(parts.nodeSubnet(1)).hasToString("10.64.0.128/25");
+        assertThat(parts.nodeSubnet(127)).hasToString("10.64.63.128/25");
         assertThat(parts.gateway(2)).isEqualTo("10.64.1.1");
-        assertThat(parts.attached(2)).hasToString("10.64.1.0/26");
-        assertThat(parts.places(2, true)).hasSize(63).startsWith(64L).endsWith(126L);
-        assertThat(parts.places(2, false)).hasSize(125).startsWith(2L);
-        assertThatThrownBy(() -> parts.ofNode(128)).isInstanceOf(IllegalArgumentException.class);
+        assertThat(parts.standaloneRange(2)).hasToString("10.64.1.0/26");
+        assertThat(parts.taskAddressIndexes(2, true)).hasSize(63).startsWith(64L).endsWith(126L);
+        assertThat(parts.taskAddressIndexes(2, false)).hasSize(125).startsWith(2L);
+        assertThatThrownBy(() -> parts.nodeSubnet(128)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
     void smallNetworksHaveFewerNodesAndFewerTasksOnEach() {
         SubnetLayout parts = new SubnetLayout(range("10.5.0.0/24"));
-        assertThat(parts.nodes()).isEqualTo(15);
-        assertThat(parts.places(15, false)).hasSize(13);
-        assertThat(new SubnetLayout(range("10.5.0.0/26")).nodes()).isEqualTo(7);
+        assertThat(parts.maxNodes()).isEqualTo(15);
+        assertThat(parts.taskAddressIndexes(15, false)).hasSize(13);
+        assertThat(new SubnetLayout(range("10.5.0.0/26")).maxNodes()).isEqualTo(7);
     }
 
     @ParameterizedTest
@@ -74,11 +74,11 @@ class AddressRangeTest {
         AddressRange range = range("10.0.0.0/" + prefix);
         SubnetLayout parts = SubnetLayout.forNew(range, attachable);
 
-        assertThat(parts.nodes()).isEqualTo(nodes);
-        assertThat(parts.places(1, attachable).count()).isEqualTo(tasks);
-        assertThat(parts.services()).isEqualTo(services);
-        assertThat(parts.ofNode(1).address(0)).isEqualTo(range.address(parts.virtualIps().size()));
-        assertThat(parts.ofNode(nodes).address(parts.ofNode(nodes).size() - 1))
+        assertThat(parts.maxNodes()).isEqualTo(nodes);
+        assertThat(parts.taskAddressIndexes(1, attachable).count()).isEqualTo(tasks);
+        assertThat(parts.maxServices()).isEqualTo(services);
+        assertThat(parts.nodeSubnet(1).address(0)).isEqualTo(range.address(parts.virtualIps().size()));
+        assertThat(parts.nodeSubnet(nodes).address(parts.nodeSubnet(nodes).size() - 1))
                 .isEqualTo(range.address(range.size() - 1));
     }
 }

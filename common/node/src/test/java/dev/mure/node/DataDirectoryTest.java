@@ -128,11 +128,11 @@ class DataDirectoryTest {
         Files.createSymbolicLink(directory.resolve("raft/link"), elsewhere);
         Files.createDirectories(directory.resolve("agent/tasks"));
 
-        directory.leaveToOwner();
+        directory.restoreOwnership();
         assertThat(Files.getOwner(directory.resolve("raft"))).as("of root's own directory").isEqualTo(root);
 
         Files.setOwner(directory.path(), other);
-        directory.leaveToOwner();
+        directory.restoreOwnership();
         for (String name : List.of("raft", "raft/current", "raft/current/log")) {
             assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(other);
         }

@@ -10,20 +10,20 @@ class DeadlineTest {
 
     /** The monotonic clock may be anywhere, and wraps. */
     private final AtomicLong clock = new AtomicLong(Long.MAX_VALUE - 5);
-    private final Deadline deadline = Deadline.in(Duration.ofNanos(10), clock::get);
+    private final Deadline deadline = Deadline.after(Duration.ofNanos(10), clock::get);
 
     @Test
     void whatIsLeftGoesDownToTheSmallestLimitThereIs() {
-        assertThat(deadline.left()).isEqualTo(Duration.ofNanos(10));
-        assertThat(deadline.left(Duration.ofNanos(3))).isEqualTo(Duration.ofNanos(3));
-        assertThat(deadline.left(Duration.ofNanos(30))).isEqualTo(Duration.ofNanos(10));
+        assertThat(deadline.remaining()).isEqualTo(Duration.ofNanos(10));
+        assertThat(deadline.remaining(Duration.ofNanos(3))).isEqualTo(Duration.ofNanos(3));
+        assertThat(deadline.remaining(Duration.ofNanos(30))).isEqualTo(Duration.ofNanos(10));
         clock.addAndGet(9);
-        assertThat(deadline.isOver()).isFalse();
-        assertThat(deadline.left()).isEqualTo(Duration.ofNanos(1));
+        assertThat(deadline.isExpired()).isFalse();
+        assertThat(deadline.remaining()).isEqualTo(Duration.ofNanos(1));
 
         clock.addAndGet(1);
 
-        assertThat(deadline.isOver()).isTrue();
-        assertThat(deadline.left()).isEqualTo(Duration.ofNanos(1));
+        assertThat(deadline.isExpired()).isTrue();
+        assertThat(deadline.remaining()).isEqualTo(Duration.ofNanos(1));
     }
 }

@@ -13,7 +13,7 @@ class FatalErrorsTest {
     public static final class Program {
 
         public static void main(String[] arguments) throws InterruptedException {
-            FatalErrors.endTheProcess();
+            FatalErrors.install();
             boolean byError = Boolean.parseBoolean(arguments[0]);
             Thread lost = Thread.ofVirtual().name("lost").start(() -> {
                 if (byError) {

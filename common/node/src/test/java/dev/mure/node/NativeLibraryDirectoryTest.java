@@ -17,7 +17,7 @@ class NativeLibraryDirectoryTest {
         private Program() {}
 
         public static void main(String[] words) {
-            NativeLibraryDirectory.choose(Path.of(words[0]));
+            NativeLibraryDirectory.configure(Path.of(words[0]));
             System.out.print(System.getProperty("io.netty.native.workdir", "the usual one"));
         }
     }

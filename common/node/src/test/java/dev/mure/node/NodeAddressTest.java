@@ -34,6 +34,6 @@ class NodeAddressTest {
     @ParameterizedTest
     @CsvSource({"::1, ::1", "[::1], ::1", "a_b, a_b", "10.0.0.1, 10.0.0.1", "10.0.0.1:7370,", "[a],", "'a,b',", "'',"})
     void readsHosts(String text, String host) {
-        assertThat(NodeAddress.host(text).orElse(null)).isEqualTo(host);
+        assertThat(NodeAddress.parseHost(text).orElse(null)).isEqualTo(host);
     }
 }

@@ -27,20 +27,20 @@ class SystemdNotifyTest {
             MemorySegment address = memory.allocate(3L + path.length());
             address.set(ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.nativeOrder()), 0, (short) 1);
             MemorySegment.copy(path.getBytes(UTF_8), 0, address, ValueLayout.JAVA_BYTE, 2, path.length());
-            int listener = (int) SystemdNotify.function("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+            int listener = (int) SystemdNotify.nativeFunction("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
                     ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(1, DATAGRAM, 0);
-            int bound = (int) SystemdNotify.function("bind", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+            int bound = (int) SystemdNotify.nativeFunction("bind", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
                     ValueLayout.ADDRESS, ValueLayout.JAVA_INT).invokeExact(listener, address, (int) address.byteSize());
             assertThat(bound).isZero();
 
             SystemdNotify.send(path, "READY=1");
 
             MemorySegment text = memory.allocate(64);
-            long length = (long) SystemdNotify.function("recv", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT,
+            long length = (long) SystemdNotify.nativeFunction("recv", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT,
                     ValueLayout.ADDRESS, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT)
                     .invokeExact(listener, text, 64L, 0);
             assertThat(text.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE)).asString(UTF_8).isEqualTo("READY=1");
-            int _ = (int) SystemdNotify.function("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
+            int _ = (int) SystemdNotify.nativeFunction("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
                     .invokeExact(listener);
         }
     }

@@ -25,11 +25,11 @@ class UnresponsiveManagerTest {
         Path byHand = root.resolve("srv/my node");
         make("var/lib/mure", "raft-identity");
         make("srv/my node", "raft-identity");
-        assertThat(here.of(service)).contains("its manager does not run: mure manager --data-dir " + service);
+        assertThat(here.diagnose(service)).contains("its manager does not run: mure manager --data-dir " + service);
         make("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(here.of(service)).contains("its manager does not run: systemctl start mure-manager");
-        assertThat(here.of(byHand)).contains("its manager does not run: mure manager --data-dir '" + byHand + "'");
-        assertThat(here.of(root.resolve("srv"))).isEmpty();
+        assertThat(here.diagnose(service)).contains("its manager does not run: systemctl start mure-manager");
+        assertThat(here.diagnose(byHand)).contains("its manager does not run: mure manager --data-dir '" + byHand + "'");
+        assertThat(here.diagnose(root.resolve("srv"))).isEmpty();
     }
 
     /** Members of its group use the service, and can't look into its directory. */
@@ -37,12 +37,12 @@ class UnresponsiveManagerTest {
     void whoMayNotLookIntoTheDirectoryIsToldToStartTheService() throws IOException {
         UnresponsiveManager here = new UnresponsiveManager(root);
         make("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(here.ofService()).as("installed, and nothing more").isEmpty();
+        assertThat(here.diagnoseService()).as("installed, and nothing more").isEmpty();
         make("etc/systemd/system/multi-user.target.wants", "mure-manager.service");
-        assertThat(here.ofService()).contains("its manager does not run: systemctl start mure-manager");
+        assertThat(here.diagnoseService()).contains("its manager does not run: systemctl start mure-manager");
         make("run/mure", "mure.sock");
-        assertThat(here.ofService()).isEmpty();
-        assertThat(here.isNode()).isTrue();
+        assertThat(here.diagnoseService()).isEmpty();
+        assertThat(here.isServiceEnabled()).isTrue();
     }
 
     @Test
@@ -50,8 +50,8 @@ class UnresponsiveManagerTest {
         Path directory = Files.createDirectory(root.resolve("node"));
         try (FileLock lock = DataDirectory.open(directory).lock("manager").orElseThrow()) {
             assertThat(lock.isValid()).isTrue();
-            assertThat(DataDirectory.isClaimed(directory, "manager", Path.of("/proc/locks"))).isTrue();
+            assertThat(DataDirectory.isLocked(directory, "manager", Path.of("/proc/locks"))).isTrue();
         }
-        assertThat(DataDirectory.isClaimed(directory, "manager", Path.of("/proc/locks"))).isFalse();
+        assertThat(DataDirectory.isLocked(directory, "manager", Path.of("/proc/locks"))).isFalse();
     }
 }

@@ -17,88 +17,88 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     private static final List<String> OPERATORS = List.of("==", "!=");
     private static final Pattern KEY = Pattern.compile("[a-zA-Z_][a-zA-Z0-9_.-]+");
     private static final Pattern VALUE = Pattern.compile("[a-zA-Z0-9:\\-_\\s.*()?+\\[\\]\\\\^$|/]+");
-    private static final int LONGEST_SHOWN = 80;
+    private static final int MAX_SHOWN_LENGTH = 80;
 
     /** The result of parsing a constraint. */
-    sealed interface Parsed {
+    sealed interface ParseResult {
 
-        record Valid(Constraint constraint) implements Parsed {}
+        record Valid(Constraint constraint) implements ParseResult {}
 
         /**
          * The string is not a valid constraint.
          *
          * @param reason a one-line message
          */
-        record Faulty(String why) implements Parsed {}
+        record Invalid(String reason) implements ParseResult {}
     }
 
     /** A node attribute that a constraint can test. */
     sealed interface Attribute {
 
-        Optional<String> of(Node node);
+        Optional<String> valueFor(Node node);
 
         /** Normalizes a value for comparison. */
-        default String normal(String value) {
+        default String normalize(String value) {
             return value.toLowerCase(Locale.ROOT);
         }
 
         /** Compares a node's value with a constraint's value; both are normalized. */
-        default boolean matches(String actual, String wanted) {
-            return actual.equals(wanted);
+        default boolean matches(String actual, String expected) {
+            return actual.equals(expected);
         }
     }
 
     private record NodeLabel(LabelKey key) implements Attribute {
         @Override
-        public Optional<String> of(Node node) {
+        public Optional<String> valueFor(Node node) {
             return key.valueOn(node);
         }
     }
 
-    private enum Known implements Attribute {
+    private enum BuiltIn implements Attribute {
         ID("node.id") {
             @Override
-            String text(Node node) {
+            String rawValue(Node node) {
                 return node.getId();
             }
         },
         HOSTNAME("node.hostname") {
             @Override
-            String text(Node node) {
+            String rawValue(Node node) {
                 return node.getName();
             }
         },
         IP("node.ip") {
             @Override
-            String text(Node node) {
+            String rawValue(Node node) {
                 return NodeIp.of(node);
             }
 
             @Override
-            public boolean matches(String actual, String wanted) {
-                return NodeIp.matches(actual, wanted);
+            public boolean matches(String actual, String expected) {
+                return NodeIp.matches(actual, expected);
             }
         },
         ROLE("node.role") {
             @Override
-            String text(Node node) {
+            String rawValue(Node node) {
                 return node.hasManager() ? MANAGER : WORKER;
             }
         },
         OS("node.platform.os") {
             @Override
-            String text(Node node) {
+            String rawValue(Node node) {
                 return node.getDescription().getOs();
             }
         },
         ARCHITECTURE("node.platform.arch") {
             @Override
-            String text(Node node) {
+            String rawValue(Node node) {
                 return node.getDescription().getArchitecture();
             }
 
             @Override
-            public String normal(String value) {
+            public String normalize(String value) {
                 return switch (value.toLowerCase(Locale.ROOT)) {
                     case "x86_64" -> "amd64";
                     case "aarch64" -> "arm64";
@@ -112,19 +112,19 @@ record Constraint(Attribute attribute, boolean equal, String value) {
 
         private final String key;
 
-        Known(String key) {
+        BuiltIn(String key) {
             this.key = key;
         }
 
         /** Returns the attribute's value; an empty string if the node has not reported it. */
-        abstract String text(Node node);
+        abstract String rawValue(Node node);
 
         @Override
-        public Optional<String> of(Node node) {
-            return Optional.of(text(node)).filter(text -> !text.isEmpty());
+        public Optional<String> valueFor(Node node) {
+            return Optional.of(rawValue(node)).filter(text -> !text.isEmpty());
         }
 
-        static Optional<Known> named(String key) {
+        static Optional<BuiltIn> forKey(String key) {
             return Arrays.stream(values()).filter(attribute -> attribute.key.equalsIgnoreCase(key)).findFirst();
         }
 
@@ -134,23 +134,23 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     }
 
     /** Parses {@code KEY==VALUE} or {@code KEY!=VALUE}, ignoring whitespace around the key and value. */
-    static Parsed parse(String text) {
+    static ParseResult parse(String text) {
         for (String operator : OPERATORS) {
-            int at = text.indexOf(operator);
-            if (at >= 0) {
-                return parse(text, text.substring(0, at).strip(), operator.equals("=="),
-                        text.substring(at + operator.length()).strip());
+            int index = text.indexOf(operator);
+            if (index >= 0) {
+                return parse(text, text.substring(0, index).strip(), operator.equals("=="),
+                        text.substring(index + operator.length()).strip());
             }
         }
-        return faulty(text, "has neither == nor !=: write KEY==VALUE or KEY!=VALUE, for example node.labels.zone==a");
+        return invalid(text, "has neither == nor !=: write KEY==VALUE or KEY!=VALUE, for example node.labels.zone==a");
     }
 
-    private static Parsed parse(String text, String key, boolean equal, String value) {
+    private static ParseResult parse(String text, String key, boolean equal, String value) {
         if (!KEY.matcher(key).matches()) {
-            return faulty(text, "has no valid key: write KEY==VALUE or KEY!=VALUE, for example node.labels.zone==a");
+            return invalid(text, "has no valid key: write KEY==VALUE or KEY!=VALUE, for example node.labels.zone==a");
         }
         if (!VALUE.matcher(value).matches()) {
-            return faulty(text, value.isEmpty()
+            return invalid(text, value.isEmpty()
                     ? "has no value: write one behind the operator"
                     : "has a value that can't be compared: use letters, digits, blanks and : - _ . * ( ) ? + [ ] \\ ^ $ | /");
         }
@@ -158,39 +158,39 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         if (label.isPresent()) {
             return valid(new NodeLabel(label.get()), equal, value);
         }
-        Optional<Known> known = Known.named(key);
-        if (known.isEmpty()) {
-            return faulty(text, "has a key that is not known: use " + Known.keys()
+        Optional<BuiltIn> builtIn = BuiltIn.forKey(key);
+        if (builtIn.isEmpty()) {
+            return invalid(text, "has a key that is not known: use " + BuiltIn.keys()
                     + ", node.labels.LABEL or engine.labels.LABEL");
         }
-        if (known.get() == Known.ROLE && !isRole(value)) {
-            return faulty(text, "asks for a role that no node has: use manager or worker");
+        if (builtIn.get() == BuiltIn.ROLE && !isRole(value)) {
+            return invalid(text, "asks for a role that no node has: use manager or worker");
         }
-        if (known.get() == Known.IP && !NodeIp.isAddressOrRange(value)) {
-            return faulty(text, "has no address: write one such as 10.0.0.5, or an IPv4 range such as 10.0.0.0/24");
+        if (builtIn.get() == BuiltIn.IP && !NodeIp.isAddressOrRange(value)) {
+            return invalid(text, "has no address: write one such as 10.0.0.5, or an IPv4 range such as 10.0.0.0/24");
         }
-        return valid(known.get(), equal, value);
+        return valid(builtIn.get(), equal, value);
     }
 
-    boolean met(Node node) {
-        return attribute.of(node).map(attribute::normal).filter(actual -> attribute.matches(actual, value))
+    boolean isMetBy(Node node) {
+        return attribute.valueFor(node).map(attribute::normalize).filter(actual -> attribute.matches(actual, value))
                 .isPresent() == equal;
     }
 
-    private static Parsed valid(Attribute attribute, boolean equal, String value) {
-        return new Parsed.Valid(new Constraint(attribute, equal, attribute.normal(value)));
+    private static ParseResult valid(Attribute attribute, boolean equal, String value) {
+        return new ParseResult.Valid(new Constraint(attribute, equal, attribute.normalize(value)));
     }
 
     private static boolean isRole(String value) {
-        return value.equalsIgnoreCase(Known.MANAGER) || value.equalsIgnoreCase(Known.WORKER);
+        return value.equalsIgnoreCase(BuiltIn.MANAGER) || value.equalsIgnoreCase(BuiltIn.WORKER);
     }
 
-    private static Parsed faulty(String text, String why) {
+    private static ParseResult invalid(String text, String reason) {
         String shown = text.codePoints()
-                .limit(LONGEST_SHOWN)
+                .limit(MAX_SHOWN_LENGTH)
                 .map(c -> Character.isISOControl(c) ? '?' : c)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();
-        return new Parsed.Faulty('"' + shown + (shown.length() < text.length() ? "…" : "") + "\" " + why);
+        return new ParseResult.Invalid('"' + shown + (shown.length() < text.length() ? "…" : "") + "\" " + reason);
     }
 }

@@ -18,49 +18,49 @@ import java.util.Optional;
 public final class Constraints {
 
     /** Empty if any constraint cannot be parsed. */
-    private final Optional<List<Constraint>> all;
+    private final Optional<List<Constraint>> parsed;
 
-    private final List<String> texts;
+    private final List<String> expressions;
 
-    private Constraints(Optional<List<Constraint>> all, List<String> texts) {
-        this.all = all;
-        this.texts = texts;
+    private Constraints(Optional<List<Constraint>> parsed, List<String> expressions) {
+        this.parsed = parsed;
+        this.expressions = expressions;
     }
 
     public static Constraints of(Placement placement) {
-        List<Constraint> all = new ArrayList<>(placement.getConstraintsCount());
+        List<Constraint> parsed = new ArrayList<>(placement.getConstraintsCount());
         for (String text : placement.getConstraintsList()) {
             switch (Constraint.parse(text)) {
-                case Constraint.Parsed.Valid(Constraint constraint) -> all.add(constraint);
-                case Constraint.Parsed.Faulty _ -> {
+                case Constraint.ParseResult.Valid(Constraint constraint) -> parsed.add(constraint);
+                case Constraint.ParseResult.Invalid _ -> {
                     return new Constraints(Optional.empty(), placement.getConstraintsList());
                 }
             }
         }
-        return new Constraints(Optional.of(all), placement.getConstraintsList());
+        return new Constraints(Optional.of(parsed), placement.getConstraintsList());
     }
 
     /** True if the node satisfies all constraints. No node satisfies a constraint that cannot be parsed. */
-    public boolean metBy(Node node) {
-        return all.isPresent() && all.get().stream().allMatch(constraint -> constraint.met(node));
+    public boolean isMetBy(Node node) {
+        return parsed.isPresent() && parsed.get().stream().allMatch(constraint -> constraint.isMetBy(node));
     }
 
     /** Returns the first constraint that the node does not satisfy, as the user wrote it. */
-    public Optional<String> unmetBy(Node node) {
-        return texts.stream().filter(text -> !met(Placement.newBuilder().addConstraints(text).build(), node))
+    public Optional<String> firstUnmetBy(Node node) {
+        return expressions.stream().filter(text -> !areMet(Placement.newBuilder().addConstraints(text).build(), node))
                 .findFirst();
     }
 
     /** True if the node satisfies all constraints. No node satisfies a constraint that cannot be parsed. */
-    public static boolean met(Placement placement, Node node) {
-        return of(placement).metBy(node);
+    public static boolean areMet(Placement placement, Node node) {
+        return of(placement).isMetBy(node);
     }
 
     /** Returns a one-line error that quotes the constraint; empty if the constraint is valid. */
-    public static Optional<String> fault(String text) {
+    public static Optional<String> findError(String text) {
         return switch (Constraint.parse(text)) {
-            case Constraint.Parsed.Valid _ -> Optional.empty();
-            case Constraint.Parsed.Faulty(String why) -> Optional.of(why);
+            case Constraint.ParseResult.Valid _ -> Optional.empty();
+            case Constraint.ParseResult.Invalid(String reason) -> Optional.of(reason);
         };
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ContainerSpec;
@@ -19,9 +19,9 @@ import java.util.regex.Pattern;
  */
 final class EngineValidation {
 
-    private static final int MOST_OOM_SCORE = 1000;
+    private static final int MAX_OOM_SCORE = 1000;
     /** A placeholder that the engine replaces with the host's address. */
-    private static final String NODES_OWN = "host-gateway";
+    private static final String HOST_GATEWAY = "host-gateway";
     private static final Pattern HOST = Pattern.compile("(\\S+)((?: +[A-Za-z0-9._-]+)+)");
     private static final Pattern DOMAIN = Pattern.compile("\\.|[A-Za-z0-9_-]+(?:\\.[A-Za-z0-9_-]+)*+\\.?");
     private static final Pattern SYSCTL = Pattern.compile("[A-Za-z0-9_-]+(?:[./][A-Za-z0-9_-]+)++");
@@ -38,53 +38,53 @@ final class EngineValidation {
 
     private EngineValidation() {}
 
-    static void check(TaskSpec task, ProblemCollector whole) {
+    static void check(TaskSpec task, ProblemCollector parent) {
         ContainerSpec container = task.getContainer();
-        ProblemCollector check = whole.field("container");
-        checkHosts(container.getHostsList(), check.field("hosts", "host"));
-        checkDns(task, check.field("dns"));
-        ProblemCollector sysctls = check.field("sysctls", "sysctl");
-        sysctls.labels(container.getSysctlsList());
+        ProblemCollector problems = parent.field("container");
+        checkHosts(container.getHostsList(), problems.field("hosts", "host"));
+        checkDns(task, problems.field("dns"));
+        ProblemCollector sysctls = problems.field("sysctls", "sysctl");
+        sysctls.checkLabels(container.getSysctlsList());
         for (var setting : container.getSysctlsList()) {
             sysctls.entry(setting.getKey()).require(SYSCTL.matcher(setting.getKey()).matches(),
-                    quoted(setting.getKey()) + " is not the name of a setting, for example net.core.somaxconn");
+                    quote(setting.getKey()) + " is not the name of a setting, for example net.core.somaxconn");
         }
-        checkCapabilities(container.getCapabilityAddList(), check.field("capability_add", "cap-add"));
-        checkCapabilities(container.getCapabilityDropList(), check.field("capability_drop", "cap-drop"));
-        checkUlimits(container.getUlimitsList(), check.field("ulimits", "ulimit"));
-        check.field("oom_score_adj", "oom-score-adj").require(Math.abs(container.getOomScoreAdj()) <= MOST_OOM_SCORE,
+        checkCapabilities(container.getCapabilityAddList(), problems.field("capability_add", "cap-add"));
+        checkCapabilities(container.getCapabilityDropList(), problems.field("capability_drop", "cap-drop"));
+        checkUlimits(container.getUlimitsList(), problems.field("ulimits", "ulimit"));
+        problems.field("oom_score_adj", "oom-score-adj").require(Math.abs(container.getOomScoreAdj()) <= MAX_OOM_SCORE,
                 container.getOomScoreAdj() + " is not possible: use -1000 to 1000");
-        checkLog(task.getLogDriver(), whole.field("log_driver"));
+        checkLog(task.getLogDriver(), parent.field("log_driver"));
     }
 
-    private static void checkHosts(List<String> hosts, ProblemCollector check) {
+    private static void checkHosts(List<String> hosts, ProblemCollector problems) {
         for (String line : hosts) {
             var matcher = HOST.matcher(line);
-            if (check.require(matcher.matches(), quoted(line) + " is not an address and a name, for example "
-                    + check.term("10.0.0.5 db", "db:10.0.0.5"))) {
-                check.require(matcher.group(1).equals(NODES_OWN) || NodeAddress.isIp(matcher.group(1)),
-                        quoted(matcher.group(1)) + " is not an IP address, nor " + NODES_OWN);
+            if (problems.require(matcher.matches(), quote(line) + " is not an address and a name, for example "
+                    + problems.spelling("10.0.0.5 db", "db:10.0.0.5"))) {
+                problems.require(matcher.group(1).equals(HOST_GATEWAY) || NodeAddress.isIp(matcher.group(1)),
+                        quote(matcher.group(1)) + " is not an IP address, nor " + HOST_GATEWAY);
             }
         }
     }
 
-    private static void checkDns(TaskSpec task, ProblemCollector check) {
+    private static void checkDns(TaskSpec task, ProblemCollector problems) {
         DnsConfig dns = task.getContainer().getDns();
         for (String server : dns.getNameserversList()) {
-            check.field("nameservers", "dns").entry(server).require(NodeAddress.isIp(server),
-                    quoted(server) + " is not an IP address");
+            problems.field("nameservers", "dns").entry(server).require(NodeAddress.isIp(server),
+                    quote(server) + " is not an IP address");
         }
         for (String domain : dns.getSearchList()) {
-            check.field("search", "dns-search").entry(domain).require(DOMAIN.matcher(domain).matches(),
-                    quoted(domain) + " is not a domain");
+            problems.field("search", "dns-search").entry(domain).require(DOMAIN.matcher(domain).matches(),
+                    quote(domain) + " is not a domain");
         }
         for (String option : dns.getOptionsList()) {
-            ProblemCollector entry = check.field("options", "dns-option").entry(option);
+            ProblemCollector entry = problems.field("options", "dns-option").entry(option);
             entry.require(!option.isBlank() && option.indexOf(' ') < 0,
-                    quoted(option) + " is not an option of resolv.conf");
-            entry.warnIf(hidesServices(option, task),
-                    quoted(option) + " is left out: with it, tasks in networks would find no service by its name");
-            entry.texts(List.of(option));
+                    quote(option) + " is not an option of resolv.conf");
+            entry.warnIf(breaksServiceDiscovery(option, task),
+                    quote(option) + " is left out: with it, tasks in networks would find no service by its name");
+            entry.checkNoNul(List.of(option));
         }
     }
 
@@ -92,40 +92,40 @@ final class EngineValidation {
      * True if the DNS option would break service discovery. With any {@code ndots}, engines do not forward queries for
      * names without a dot, and service names have none.
      */
-    static boolean hidesServices(String dnsOption, TaskSpec task) {
+    static boolean breaksServiceDiscovery(String dnsOption, TaskSpec task) {
         return dnsOption.startsWith("ndots")
                 && !task.getNetworksList().stream().allMatch(network -> BuiltInNetworks.contains(network.getTarget()));
     }
 
     /** Engines accept these names in any case, with or without the prefix. */
-    private static void checkCapabilities(List<String> names, ProblemCollector check) {
+    private static void checkCapabilities(List<String> names, ProblemCollector problems) {
         for (String name : names) {
             String upper = name.toUpperCase(Locale.ROOT);
-            check.entry(name).require(
+            problems.entry(name).require(
                     CAPABILITIES.contains(upper) || CAPABILITIES.contains("CAP_" + upper),
-                    quoted(name) + " is not a capability: use one such as CAP_NET_ADMIN, or ALL");
+                    quote(name) + " is not a capability: use one such as CAP_NET_ADMIN, or ALL");
         }
     }
 
-    private static void checkUlimits(List<Ulimit> limits, ProblemCollector all) {
+    private static void checkUlimits(List<Ulimit> limits, ProblemCollector parent) {
         Set<String> names = new HashSet<>();
         for (Ulimit limit : limits) {
             String name = limit.getName();
-            ProblemCollector check = all.entry(name);
-            if (check.require(ULIMITS.contains(name),
-                    quoted(name) + " is not a limit: use one such as nofile, nproc or memlock")
-                    && check.require(names.add(name), name + " is given twice")
-                    && check.require(limit.getSoft() >= -1 && limit.getHard() >= -1, name + " can't be below -1")) {
-                check.require(limit.getHard() == -1 || (limit.getSoft() != -1 && limit.getSoft() <= limit.getHard()),
+            ProblemCollector problems = parent.entry(name);
+            if (problems.require(ULIMITS.contains(name),
+                    quote(name) + " is not a limit: use one such as nofile, nproc or memlock")
+                    && problems.require(names.add(name), name + " is given twice")
+                    && problems.require(limit.getSoft() >= -1 && limit.getHard() >= -1, name + " can't be below -1")) {
+                problems.require(limit.getHard() == -1 || (limit.getSoft() != -1 && limit.getSoft() <= limit.getHard()),
                         "the soft limit of " + name + " is more than its hard limit");
             }
         }
     }
 
-    private static void checkLog(LogDriver driver, ProblemCollector check) {
-        ProblemCollector name = check.field("name", "log-driver");
-        name.texts(List.of(driver.getName()));
+    private static void checkLog(LogDriver driver, ProblemCollector problems) {
+        ProblemCollector name = problems.field("name", "log-driver");
+        name.checkNoNul(List.of(driver.getName()));
         name.require(driver.getName().length() <= SpecLimits.LABEL_KEY, "the name is too long");
-        check.field("options", "log-opt").labels(driver.getOptionsList());
+        problems.field("options", "log-opt").checkLabels(driver.getOptionsList());
     }
 }

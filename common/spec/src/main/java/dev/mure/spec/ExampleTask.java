@@ -1,6 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.v1.ServiceSpec;
@@ -14,22 +14,22 @@ import java.util.List;
  * @param unrendered a warning for each value that references the task but cannot be rendered. That is not an error,
  *     because applications have their own templates
  */
-public record ExampleTask(TaskSpec spec, List<String> leftAsWritten) {
+public record ExampleTask(TaskSpec spec, List<String> unrendered) {
 
     public static ExampleTask of(ServiceSpec service) {
         TaskTemplate.Task task = new TaskTemplate.Task("s", service.getName(),
-                SpecTemplates.labels(service.getLabelsList()), new TaskTemplate.Node("n", "node", "linux", "x86_64"),
+                SpecTemplates.toLabelMap(service.getLabelsList()), new TaskTemplate.Node("n", "node", "linux", "x86_64"),
                 "t",
                 service.getName() + ".1.t", 1);
-        List<String> left = new ArrayList<>();
-        TaskSpec filled = SpecTemplates.with(service.getTask(), text -> {
+        List<String> warnings = new ArrayList<>();
+        TaskSpec rendered = SpecTemplates.mapValues(service.getTask(), text -> {
             try {
-                return TaskTemplate.isValue(text) ? TaskTemplate.fillInValue(text, task) : text;
+                return TaskTemplate.isTemplated(text) ? TaskTemplate.renderValue(text, task) : text;
             } catch (IllegalArgumentException e) {
-                left.add(quoted(text) + " stays as it is written: " + e.getMessage());
+                warnings.add(quote(text) + " stays as it is written: " + e.getMessage());
                 return text;
             }
         });
-        return new ExampleTask(filled, List.copyOf(left));
+        return new ExampleTask(rendered, List.copyOf(warnings));
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
@@ -16,11 +16,11 @@ import java.util.regex.Pattern;
 /** Applies defaults to, and validates, the targets of a task's secrets and configs. */
 final class FileTargets {
 
-    private static final String SECRETS = "/run/secrets";
+    private static final String SECRETS_DIRECTORY = "/run/secrets";
     private static final String ROOT = "";
     /** An absolute path in which no segment is empty, {@code .} or {@code ..}. */
     private static final Pattern PATH = Pattern.compile("(/(?!\\.{1,2}(/|$))[^/\0]+)+");
-    private static final int READABLE = 0444;
+    private static final int DEFAULT_MODE = 0444;
     private static final int MAX_MODE = 0777;
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
     private static final Pattern NUMBER = Pattern.compile("[0-9]{1,9}");
@@ -56,25 +56,25 @@ final class FileTargets {
                 .setName(file.getName().isEmpty() ? name : file.getName())
                 .setUid(file.getUid().isEmpty() ? "0" : file.getUid())
                 .setGid(file.getGid().isEmpty() ? "0" : file.getGid())
-                .setMode(file.hasMode() ? file.getMode() : READABLE)
+                .setMode(file.hasMode() ? file.getMode() : DEFAULT_MODE)
                 .build();
     }
 
-    static void check(ContainerSpec container, ProblemCollector check) {
-        Set<String> taken = new TreeSet<>();
-        ProblemCollector secrets = check.field("secrets", "secret");
+    static void check(ContainerSpec container, ProblemCollector problems) {
+        Set<String> usedPaths = new TreeSet<>();
+        ProblemCollector secrets = problems.field("secrets", "secret");
         for (SecretReference secret : container.getSecretsList()) {
             String name = nameOf(secret.getSecretName(), secret.getSecretId());
             if (secrets.require(!name.isEmpty(), "say which one, by its name")
                     && (secret.hasFile() || secret.getEnv().isEmpty())) {
-                check(complete(secret.getFile(), name), SECRETS, taken, secrets);
+                check(complete(secret.getFile(), name), SECRETS_DIRECTORY, usedPaths, secrets);
             }
         }
-        ProblemCollector configs = check.field("configs", "config");
+        ProblemCollector configs = problems.field("configs", "config");
         for (ConfigReference config : container.getConfigsList()) {
             String name = nameOf(config.getConfigName(), config.getConfigId());
             if (configs.require(!name.isEmpty(), "say which one, by its name")) {
-                check(complete(config.getFile(), name), ROOT, taken, configs);
+                check(complete(config.getFile(), name), ROOT, usedPaths, configs);
             }
         }
         checkVariables(container, secrets);
@@ -84,19 +84,19 @@ final class FileTargets {
         return name.isEmpty() ? id : name;
     }
 
-    private static void check(FileTarget file, String base, Set<String> taken, ProblemCollector all) {
-        ProblemCollector check = all.entry(file.getName());
+    private static void check(FileTarget file, String base, Set<String> usedPaths, ProblemCollector parent) {
+        ProblemCollector problems = parent.entry(file.getName());
         String path = file.getName().startsWith("/") ? file.getName() : base + '/' + file.getName();
-        if (check.require(PATH.matcher(path).matches() && !path.equals(SECRETS), "target " + quoted(file.getName())
+        if (problems.require(PATH.matcher(path).matches() && !path.equals(SECRETS_DIRECTORY), "target " + quote(file.getName())
                 + " is not the path of a file: leave out '.', '..' and '/' at its end")
-                && check.require(taken.add(path), "target " + quoted(path) + " is given twice: use another target")) {
-            taken.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
-                    .ifPresent(other -> check.fail("of the targets " + quoted(other) + " and " + quoted(path)
+                && problems.require(usedPaths.add(path), "target " + quote(path) + " is given twice: use another target")) {
+            usedPaths.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
+                    .ifPresent(other -> problems.fail("of the targets " + quote(other) + " and " + quote(path)
                             + " one would have to be a directory and a file: use another target"));
         }
-        check.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quoted(file.getUid()) + " is not a number");
-        check.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quoted(file.getGid()) + " is not a number");
-        check.require(file.getMode() >= 0 && file.getMode() <= MAX_MODE,
+        problems.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quote(file.getUid()) + " is not a number");
+        problems.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quote(file.getGid()) + " is not a number");
+        problems.require(file.getMode() >= 0 && file.getMode() <= MAX_MODE,
                 "mode 0" + Integer.toUnsignedString(file.getMode(), 8) + " is not possible: use at most 0777");
     }
 
@@ -105,10 +105,10 @@ final class FileTargets {
         container.getEnvList().forEach(variable -> variables.add(variable.split("=", 2)[0]));
         for (SecretReference secret : container.getSecretsList()) {
             String name = secret.getEnv();
-            ProblemCollector check = secrets.entry(name);
-            if (!name.isEmpty() && check.require(VARIABLE.matcher(name).matches(),
-                    "env " + quoted(name) + " is not the name of a variable: use letters, digits and '_'")) {
-                check.require(variables.add(name), "the variable " + name + " is given twice: use another name");
+            ProblemCollector problems = secrets.entry(name);
+            if (!name.isEmpty() && problems.require(VARIABLE.matcher(name).matches(),
+                    "env " + quote(name) + " is not the name of a variable: use letters, digits and '_'")) {
+                problems.require(variables.add(name), "the variable " + name + " is given twice: use another name");
             }
         }
     }

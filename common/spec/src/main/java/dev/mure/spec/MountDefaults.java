@@ -15,34 +15,34 @@ final class MountDefaults {
     private MountDefaults() {}
 
     static Mount complete(Mount mount) {
-        Mount.Builder full = mount.toBuilder();
+        Mount.Builder builder = mount.toBuilder();
         if (mount.getType() == Mount.Type.TYPE_UNSPECIFIED) {
-            full.setType(Mount.Type.VOLUME);
+            builder.setType(Mount.Type.VOLUME);
         }
         VolumeOptions volume = complete(mount.getVolumeOptions());
         if (volume.equals(VolumeOptions.getDefaultInstance())) {
-            full.clearVolumeOptions();
+            builder.clearVolumeOptions();
         } else {
-            full.setVolumeOptions(volume);
+            builder.setVolumeOptions(volume);
         }
         if (mount.getBindOptions().equals(BindOptions.getDefaultInstance())) {
-            full.clearBindOptions();
+            builder.clearBindOptions();
         }
         if (mount.getTmpfsOptions().equals(TmpfsOptions.getDefaultInstance())) {
-            full.clearTmpfsOptions();
+            builder.clearTmpfsOptions();
         }
-        return full.build();
+        return builder.build();
     }
 
     private static VolumeOptions complete(VolumeOptions options) {
-        VolumeOptions.Builder full = options.toBuilder();
-        full.clearLabels().addAllLabels(SpecDefaults.sorted(options.getLabelsList()));
+        VolumeOptions.Builder builder = options.toBuilder();
+        builder.clearLabels().addAllLabels(SpecDefaults.sortByKey(options.getLabelsList()));
         VolumeDriver driver = options.getDriverConfig();
         if (driver.equals(VolumeDriver.getDefaultInstance())) {
-            full.clearDriverConfig();
+            builder.clearDriverConfig();
         } else {
-            full.getDriverConfigBuilder().clearOptions().addAllOptions(SpecDefaults.sorted(driver.getOptionsList()));
+            builder.getDriverConfigBuilder().clearOptions().addAllOptions(SpecDefaults.sortByKey(driver.getOptionsList()));
         }
-        return full.build();
+        return builder.build();
     }
 }

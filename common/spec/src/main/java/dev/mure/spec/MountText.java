@@ -22,23 +22,23 @@ public final class MountText {
         if (mount.getReadOnly()) {
             fields.add("readonly");
         }
-        bind(mount, fields);
-        volume(mount.getVolumeOptions(), fields);
+        addBindOptions(mount, fields);
+        addVolumeOptions(mount.getVolumeOptions(), fields);
         if (mount.getTmpfsOptions().getSizeBytes() > 0) {
             fields.add("tmpfs-size=" + mount.getTmpfsOptions().getSizeBytes());
         }
         if (mount.getTmpfsOptions().getMode() > 0) {
             fields.add("tmpfs-mode=" + Integer.toOctalString(mount.getTmpfsOptions().getMode()));
         }
-        return fields.stream().map(MountText::field).collect(Collectors.joining(","));
+        return fields.stream().map(MountText::quoteField).collect(Collectors.joining(","));
     }
 
     /** Quotes a field as in CSV, if necessary. */
-    private static String field(String text) {
+    private static String quoteField(String text) {
         return text.contains(",") || text.contains("\"") ? '"' + text.replace("\"", "\"\"") + '"' : text;
     }
 
-    private static void bind(Mount mount, List<String> fields) {
+    private static void addBindOptions(Mount mount, List<String> fields) {
         if (mount.getBindOptions().getPropagationValue() > 0) {
             fields.add("bind-propagation="
                     + mount.getBindOptions().getPropagation().name().toLowerCase(Locale.ROOT));
@@ -57,7 +57,7 @@ public final class MountText {
         }
     }
 
-    private static void volume(VolumeOptions options, List<String> fields) {
+    private static void addVolumeOptions(VolumeOptions options, List<String> fields) {
         if (options.getNoCopy()) {
             fields.add("volume-nocopy");
         }

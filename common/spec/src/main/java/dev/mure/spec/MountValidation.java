@@ -1,6 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Mount;
@@ -17,113 +17,113 @@ import java.util.stream.Stream;
 final class MountValidation {
 
     /** The engine's rule for volume names. */
-    private static final Pattern VOLUME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}");
+    private static final Pattern VOLUME_NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}");
     private static final int MAX_MODE = 0b111_111_111_111;
 
     private MountValidation() {}
 
     static void check(List<Mount> mounts, ProblemCollector all) {
-        all.atMost(mounts.size(), SpecLimits.MOUNTS);
+        all.requireAtMost(mounts.size(), SpecLimits.MOUNTS);
         Set<String> targets = new HashSet<>();
         for (Mount mount : mounts) {
             String target = mount.getTarget();
-            ProblemCollector check = all.entry(target);
-            if (check.texts(List.of(mount.getSource(), target, mount.getVolumeOptions().getSubpath()))
-                    && check.require(!target.isEmpty(), "target is required, for example "
-                            + check.term("type=volume,source=data,target=/data", "data:/data"))) {
-                check.require(target.startsWith("/") && !parts(target).contains("..") && !place(target).equals("/"),
-                        "the target " + quoted(target) + " must be an absolute path in the container, and not /");
-                check.require(targets.add(place(target)),
-                        "two have the target " + quoted(target) + ": leave one of them out");
-                checkKind(mount, check);
+            ProblemCollector problems = all.entry(target);
+            if (problems.checkNoNul(List.of(mount.getSource(), target, mount.getVolumeOptions().getSubpath()))
+                    && problems.require(!target.isEmpty(), "target is required, for example "
+                            + problems.spelling("type=volume,source=data,target=/data", "data:/data"))) {
+                problems.require(target.startsWith("/") && !segments(target).contains("..") && !normalize(target).equals("/"),
+                        "the target " + quote(target) + " must be an absolute path in the container, and not /");
+                problems.require(targets.add(normalize(target)),
+                        "two have the target " + quote(target) + ": leave one of them out");
+                checkType(mount, problems);
             }
         }
     }
 
-    private static void checkKind(Mount mount, ProblemCollector check) {
-        ProblemCollector options = about(mount, check);
+    private static void checkType(Mount mount, ProblemCollector problems) {
+        ProblemCollector options = forMount(mount, problems);
         switch (mount.getType()) {
             case VOLUME, TYPE_UNSPECIFIED -> {
-                refuseOptions(mount.hasBindOptions(), "bind", "volume", options);
-                refuseOptions(mount.hasTmpfsOptions(), "tmpfs", "volume", options);
-                checkVolume(mount, check);
+                rejectOptions(mount.hasBindOptions(), "bind", "volume", options);
+                rejectOptions(mount.hasTmpfsOptions(), "tmpfs", "volume", options);
+                checkVolume(mount, problems);
             }
             case BIND -> {
-                refuseOptions(mount.hasVolumeOptions(), "volume", "bind", options);
-                refuseOptions(mount.hasTmpfsOptions(), "tmpfs", "bind", options);
-                check.require(mount.getSource().startsWith("/"), "the source " + quoted(mount.getSource())
+                rejectOptions(mount.hasVolumeOptions(), "volume", "bind", options);
+                rejectOptions(mount.hasTmpfsOptions(), "tmpfs", "bind", options);
+                problems.require(mount.getSource().startsWith("/"), "the source " + quote(mount.getSource())
                         + " of a bind must be an absolute path on the node");
                 checkBind(mount, options);
             }
             case TMPFS -> {
-                refuseOptions(mount.hasVolumeOptions(), "volume", "tmpfs", options);
-                refuseOptions(mount.hasBindOptions(), "bind", "tmpfs", options);
+                rejectOptions(mount.hasVolumeOptions(), "volume", "tmpfs", options);
+                rejectOptions(mount.hasBindOptions(), "bind", "tmpfs", options);
                 checkTmpfs(mount, options);
             }
             case UNRECOGNIZED -> options.fail("the type is not known to this manager: use VOLUME, BIND or TMPFS");
         }
     }
 
-    private static void refuseOptions(boolean given, String theirType, String type, ProblemCollector check) {
-        check.require(!given,
-                "cannot mix '" + theirType + check.term("-*", "") + "' options with mount type '" + type + "'");
+    private static void rejectOptions(boolean present, String optionsType, String type, ProblemCollector problems) {
+        problems.require(!present,
+                "cannot mix '" + optionsType + problems.spelling("-*", "") + "' options with mount type '" + type + "'");
     }
 
-    private static void checkTmpfs(Mount mount, ProblemCollector check) {
+    private static void checkTmpfs(Mount mount, ProblemCollector problems) {
         TmpfsOptions options = mount.getTmpfsOptions();
-        check.require(mount.getSource().isEmpty(), "a tmpfs has no source: leave it out");
-        check.require(options.getSizeBytes() >= 0, check.term("tmpfs-size ", "size ") + options.getSizeBytes()
+        problems.require(mount.getSource().isEmpty(), "a tmpfs has no source: leave it out");
+        problems.require(options.getSizeBytes() >= 0, problems.spelling("tmpfs-size ", "size ") + options.getSizeBytes()
                 + " is not possible: use a size in bytes, 0 = no limit");
-        check.require(options.getMode() >= 0 && options.getMode() <= MAX_MODE,
-                check.term("tmpfs-mode", "mode") + " must be a file mode such as " + check.term("1777", "01777"));
+        problems.require(options.getMode() >= 0 && options.getMode() <= MAX_MODE,
+                problems.spelling("tmpfs-mode", "mode") + " must be a file mode such as " + problems.spelling("1777", "01777"));
     }
 
-    private static void checkVolume(Mount mount, ProblemCollector check) {
+    private static void checkVolume(Mount mount, ProblemCollector problems) {
         VolumeOptions options = mount.getVolumeOptions();
         String source = mount.getSource();
         boolean named = !source.isEmpty();
-        check.require(!named || VOLUME.matcher(source).matches(), "the volume name " + quoted(source)
+        problems.require(!named || VOLUME_NAME.matcher(source).matches(), "the volume name " + quote(source)
                 + " is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-'"
-                + (source.startsWith("/") ? check.term(", or type=bind for a directory of the node", "") : ""));
-        ProblemCollector about = about(mount, check);
-        String subpath = check.term("volume-subpath", "volume.subpath");
-        about.require(named || !mount.getReadOnly(),
+                + (source.startsWith("/") ? problems.spelling(", or type=bind for a directory of the node", "") : ""));
+        ProblemCollector mountProblems = forMount(mount, problems);
+        String subpath = problems.spelling("volume-subpath", "volume.subpath");
+        mountProblems.require(named || !mount.getReadOnly(),
                 "a volume without a source is always empty: it can't be read-only");
-        about.require(named || options.getSubpath().isEmpty(), subpath + " needs a source");
-        about.require(!options.getSubpath().startsWith("/") && !parts(options.getSubpath()).contains(".."),
+        mountProblems.require(named || options.getSubpath().isEmpty(), subpath + " needs a source");
+        mountProblems.require(!options.getSubpath().startsWith("/") && !segments(options.getSubpath()).contains(".."),
                 subpath + ' '
-                        + quoted(options.getSubpath()) + " must be a path within the volume, without a / at its begin");
-        check.named("volume-label").labels(options.getLabelsList());
-        check.named("volume-opt").labels(options.getDriverConfig().getOptionsList());
-        check.named("volume-driver").texts(List.of(options.getDriverConfig().getName()));
+                        + quote(options.getSubpath()) + " must be a path within the volume, without a / at its begin");
+        problems.withSubject("volume-label").checkLabels(options.getLabelsList());
+        problems.withSubject("volume-opt").checkLabels(options.getDriverConfig().getOptionsList());
+        problems.withSubject("volume-driver").checkNoNul(List.of(options.getDriverConfig().getName()));
     }
 
-    private static void checkBind(Mount mount, ProblemCollector check) {
+    private static void checkBind(Mount mount, ProblemCollector problems) {
         BindOptions options = mount.getBindOptions();
-        check.require(options.getPropagation() != BindOptions.Propagation.UNRECOGNIZED,
+        problems.require(options.getPropagation() != BindOptions.Propagation.UNRECOGNIZED,
                 "bind-propagation is not known to this manager");
-        boolean some = options.getReadOnlyNonRecursive();
+        boolean topLevelOnly = options.getReadOnlyNonRecursive();
         boolean all = options.getReadOnlyForceRecursive();
-        String recursive = check.term("bind-recursive=", "bind.recursive: ");
-        check.require(mount.getReadOnly() || !(some || all),
-                recursive + (all ? "readonly" : "writable") + " needs " + check.term("readonly", "read_only: true"));
-        check.require(!(all && (some || options.getNonRecursive())),
-                check.term("bind-recursive", "bind.recursive") + " has only one value at a time");
-        check.require(!all || options.getPropagation() == BindOptions.Propagation.RPRIVATE
+        String recursive = problems.spelling("bind-recursive=", "bind.recursive: ");
+        problems.require(mount.getReadOnly() || !(topLevelOnly || all),
+                recursive + (all ? "readonly" : "writable") + " needs " + problems.spelling("readonly", "read_only: true"));
+        problems.require(!(all && (topLevelOnly || options.getNonRecursive())),
+                problems.spelling("bind-recursive", "bind.recursive") + " has only one value at a time");
+        problems.require(!all || options.getPropagation() == BindOptions.Propagation.RPRIVATE
                 || options.getPropagation() == BindOptions.Propagation.PROPAGATION_UNSPECIFIED,
-                recursive + "readonly needs " + check.term("bind-propagation=", "bind.propagation: ") + "rprivate");
+                recursive + "readonly needs " + problems.spelling("bind-propagation=", "bind.propagation: ") + "rprivate");
     }
 
-    private static ProblemCollector about(Mount mount, ProblemCollector check) {
-        return check.named("mount " + quoted(mount.getTarget()));
+    private static ProblemCollector forMount(Mount mount, ProblemCollector problems) {
+        return problems.withSubject("mount " + quote(mount.getTarget()));
     }
 
     /** Normalizes a target, ignoring redundant slashes and {@code .} segments. */
-    private static String place(String target) {
-        return "/" + parts(target).stream().collect(Collectors.joining("/"));
+    private static String normalize(String target) {
+        return "/" + segments(target).stream().collect(Collectors.joining("/"));
     }
 
-    private static List<String> parts(String path) {
-        return Stream.of(path.split("/", -1)).filter(part -> !part.isEmpty() && !part.equals(".")).toList();
+    private static List<String> segments(String path) {
+        return Stream.of(path.split("/", -1)).filter(segment -> !segment.isEmpty() && !segment.equals(".")).toList();
     }
 }

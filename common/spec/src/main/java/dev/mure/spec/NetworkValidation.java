@@ -1,7 +1,7 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.plain;
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quoteIfNeeded;
+import static dev.mure.spec.SpecValidation.quote;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.v1.EndpointSpec;
@@ -23,7 +23,7 @@ final class NetworkValidation {
     private static final Pattern ALIAS = Pattern.compile("(?=.{1,253}$)[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?"
             + "(?:\\.[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?)*");
     /** Prefixed to a service name, resolves to the addresses of the service's tasks. */
-    private static final String TASKS = "tasks.";
+    private static final String TASKS_PREFIX = "tasks.";
 
     private NetworkValidation() {}
 
@@ -38,59 +38,59 @@ final class NetworkValidation {
                 .toList();
     }
 
-    static void check(ServiceSpec spec, ProblemCollector check) {
+    static void check(ServiceSpec spec, ProblemCollector problems) {
         List<NetworkAttachment> attachments = spec.getTask().getNetworksList();
-        ProblemCollector networks = check.field("task.networks", "network");
-        networks.atMost(attachments.size(), SpecLimits.NETWORKS);
-        Set<String> given = new HashSet<>();
+        ProblemCollector networks = problems.field("task.networks", "network");
+        networks.requireAtMost(attachments.size(), SpecLimits.NETWORKS);
+        Set<String> targets = new HashSet<>();
         for (NetworkAttachment network : attachments) {
             String target = network.getTarget();
             networks.require(!target.isEmpty(), "say which one, by its name");
-            networks.named("").require(given.add(target),
-                    "network " + plain(target) + " is given twice: give all its aliases at once");
-            checkAliases(network, networks.named("network " + plain(target)));
+            networks.withSubject("").require(targets.add(target),
+                    "network " + quoteIfNeeded(target) + " is given twice: give all its aliases at once");
+            checkAliases(network, networks.withSubject("network " + quoteIfNeeded(target)));
         }
-        boolean several = given.size() > 1;
-        networks.named("network host").require(!several || !given.contains(BuiltInNetworks.HOST),
+        boolean several = targets.size() > 1;
+        networks.withSubject("network host").require(!several || !targets.contains(BuiltInNetworks.HOST),
                 "tasks in the network of their node are in no other one: leave the others out");
-        networks.named("network bridge").warnIf(several && given.contains(BuiltInNetworks.BRIDGE),
+        networks.withSubject("network bridge").warnIf(several && targets.contains(BuiltInNetworks.BRIDGE),
                 "tasks in other networks do not join the engine's bridge as well: leave it out");
-        if (given.contains(BuiltInNetworks.NONE)) {
-            ProblemCollector none = networks.named("network none");
+        if (targets.contains(BuiltInNetworks.NONE)) {
+            ProblemCollector none = networks.withSubject("network none");
             none.require(!several, "tasks without a network are in no other one: leave the others out");
             none.require(spec.getTask().getPortsCount() + spec.getEndpoint().getPortsCount() == 0,
                     "tasks without a network cannot be reached: leave out the published ports");
         }
-        checkEndpoint(spec, check.field("endpoint"));
+        checkEndpoint(spec, problems.field("endpoint"));
     }
 
-    private static void checkAliases(NetworkAttachment network, ProblemCollector check) {
-        check.require(network.getAliasesCount() == 0 || !BuiltInNetworks.contains(network.getTarget()),
+    private static void checkAliases(NetworkAttachment network, ProblemCollector problems) {
+        problems.require(network.getAliasesCount() == 0 || !BuiltInNetworks.contains(network.getTarget()),
                 "no names are looked up there: leave out the aliases");
         for (String alias : network.getAliasesList()) {
-            check.entry(alias).require(ALIAS.matcher(alias).matches(), "alias " + quoted(alias)
+            problems.entry(alias).require(ALIAS.matcher(alias).matches(), "alias " + quote(alias)
                     + " is not a valid name: use letters, digits, '-' and '_', first and last a letter or digit");
-            check.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS), "alias " + plain(alias)
-                    + ": names that begin with " + TASKS + " lead to single tasks: use another one");
+            problems.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS_PREFIX), "alias " + quoteIfNeeded(alias)
+                    + ": names that begin with " + TASKS_PREFIX + " lead to single tasks: use another one");
         }
     }
 
-    private static void checkEndpoint(ServiceSpec spec, ProblemCollector check) {
+    private static void checkEndpoint(ServiceSpec spec, ProblemCollector problems) {
         EndpointSpec endpoint = spec.getEndpoint();
-        check.field("mode", "endpoint-mode").require(endpoint.getMode() != EndpointSpec.Mode.UNRECOGNIZED,
+        problems.field("mode", "endpoint-mode").require(endpoint.getMode() != EndpointSpec.Mode.UNRECOGNIZED,
                 "not known to this manager: use VIP or DNSRR");
         if (endpoint.getMode() == EndpointSpec.Mode.DNSRR && endpoint.getPortsCount() > 0) {
             IngressPort port = endpoint.getPorts(0);
             int number = port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort();
-            check.field("ports").entry(number).fail("port " + number + ": ingress needs a virtual IP; use "
-                    + check.term("--endpoint-mode vip or mode=host", "endpoint_mode: vip, or mode: host for the port"));
+            problems.field("ports").entry(number).fail("port " + number + ": ingress needs a virtual IP; use "
+                    + problems.spelling("--endpoint-mode vip or mode=host", "endpoint_mode: vip, or mode: host for the port"));
         }
-        check.field("shutdown_delay", "shutdown-delay").duration(endpoint.getShutdownDelay());
-        ProblemCollector drain = check.field("drain_period", "drain-period");
+        problems.field("shutdown_delay", "shutdown-delay").checkDuration(endpoint.getShutdownDelay());
+        ProblemCollector drain = problems.field("drain_period", "drain-period");
         UpdateConfig.Order order = spec.getUpdate().getOrder();
-        drain.warnIf(drain.duration(endpoint.getDrainPeriod()) && Durations.isPositive(endpoint.getDrainPeriod())
+        drain.warnIf(drain.checkDuration(endpoint.getDrainPeriod()) && Durations.isPositive(endpoint.getDrainPeriod())
                 && order != UpdateConfig.Order.START_FIRST && order != UpdateConfig.Order.AUTO,
                 "during an update nobody serves new clients in place of a task that drains: use "
-                        + check.term("--update-order", "deploy.update_config.order:") + " start-first, or auto");
+                        + problems.spelling("--update-order", "deploy.update_config.order:") + " start-first, or auto");
     }
 }

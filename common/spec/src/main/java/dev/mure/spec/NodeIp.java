@@ -25,12 +25,12 @@ public final class NodeIp {
     /**
      * True if a node's address equals the expected address or lies in the expected range. A host name never matches.
      */
-    static boolean matches(String actual, String wanted) {
-        Optional<AddressRange> range = AddressRange.parse(wanted);
+    static boolean matches(String actual, String expected) {
+        Optional<AddressRange> range = AddressRange.parse(expected);
         if (range.isPresent()) {
             return AddressRange.parse(actual).filter(range.get()::contains).isPresent();
         }
         return actual.contains(":") && NodeAddress.isIp(actual)
-                && InetAddress.ofLiteral(actual).equals(InetAddress.ofLiteral(wanted));
+                && InetAddress.ofLiteral(actual).equals(InetAddress.ofLiteral(expected));
     }
 }

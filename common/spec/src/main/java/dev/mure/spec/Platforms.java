@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param placementPlatforms the platforms that the spec requests
  * @param imagePlatforms the platforms that the image was built for
  */
-public record Platforms(List<ImagePlatform> ofPlacement, List<ImagePlatform> ofImage) {
+public record Platforms(List<ImagePlatform> placementPlatforms, List<ImagePlatform> imagePlatforms) {
 
     public static final Platforms ANY = new Platforms(List.of(), List.of());
 
@@ -34,53 +34,53 @@ public record Platforms(List<ImagePlatform> ofPlacement, List<ImagePlatform> ofI
         return of(revision.getTask().getPlacement(), revision.getImageDetails().getPlatformsList());
     }
 
-    public static Platforms of(Placement placement, List<ImagePlatform> ofImage) {
-        return new Platforms(placement.getPlatformsList(), ofImage);
+    public static Platforms of(Placement placement, List<ImagePlatform> imagePlatforms) {
+        return new Platforms(placement.getPlatformsList(), imagePlatforms);
     }
 
-    public boolean metBy(Node node) {
-        return runsOneOf(ofPlacement, node.getDescription()) && runsImage(node.getDescription());
+    public boolean isMetBy(Node node) {
+        return canRunAny(placementPlatforms, node.getDescription()) && canRunImage(node.getDescription());
     }
 
     /** Returns the requirement that the node does not meet, for example {@code the image is for linux/arm64}. */
-    public Optional<String> unmetBy(Node node) {
-        if (!runsImage(node.getDescription())) {
-            return Optional.of("the image is for " + names(ofImage));
+    public Optional<String> firstUnmetBy(Node node) {
+        if (!canRunImage(node.getDescription())) {
+            return Optional.of("the image is for " + format(imagePlatforms));
         }
-        return metBy(node) ? Optional.empty() : Optional.of("the service is for " + names(ofPlacement));
+        return isMetBy(node) ? Optional.empty() : Optional.of("the service is for " + format(placementPlatforms));
     }
 
     /** Formats the native platforms of nodes, for example {@code linux/amd64, linux/arm64}. */
-    public static String ofNodes(Collection<Node> nodes) {
-        return join(nodes.stream().map(node -> name(node.getDescription().getOs(),
+    public static String formatNodePlatforms(Collection<Node> nodes) {
+        return join(nodes.stream().map(node -> formatPlatform(node.getDescription().getOs(),
                 node.getDescription().getArchitecture())));
     }
 
     /** Formats platforms, for example {@code linux/amd64, linux/arm64}. */
-    public static String names(Collection<ImagePlatform> platforms) {
+    public static String format(Collection<ImagePlatform> platforms) {
         return join(platforms.stream()
                 .filter(platform -> !platform.getArchitecture().equals(UNKNOWN))
-                .map(platform -> name(platform.getOs(), platform.getArchitecture())));
+                .map(platform -> formatPlatform(platform.getOs(), platform.getArchitecture())));
     }
 
     /** Always true for the process runtime, which does not use container images. */
-    private boolean runsImage(NodeDescription node) {
-        return node.getRuntime().equals("process") || runsOneOf(ofImage, node);
+    private boolean canRunImage(NodeDescription node) {
+        return node.getRuntime().equals("process") || canRunAny(imagePlatforms, node);
     }
 
-    private static boolean runsOneOf(List<ImagePlatform> platforms, NodeDescription node) {
-        return platforms.isEmpty() || platforms.stream().anyMatch(platform -> runs(platform, node));
+    private static boolean canRunAny(List<ImagePlatform> platforms, NodeDescription node) {
+        return platforms.isEmpty() || platforms.stream().anyMatch(platform -> canRun(platform, node));
     }
 
-    private static boolean runs(ImagePlatform platform, NodeDescription node) {
-        String wanted = Architecture.normalize(platform.getArchitecture());
-        String own = Architecture.normalize(node.getArchitecture());
+    private static boolean canRun(ImagePlatform platform, NodeDescription node) {
+        String required = Architecture.normalize(platform.getArchitecture());
+        String nativeArchitecture = Architecture.normalize(node.getArchitecture());
         return (platform.getOs().isEmpty() || node.getOs().isEmpty() || platform.getOs().equalsIgnoreCase(node.getOs()))
-                && (wanted.isEmpty() || own.isEmpty() || wanted.equals(own) || wanted.equals(PREDECESSOR.get(own))
-                        || node.getEmulatedArchitecturesList().contains(wanted));
+                && (required.isEmpty() || nativeArchitecture.isEmpty() || required.equals(nativeArchitecture) || required.equals(PREDECESSOR.get(nativeArchitecture))
+                        || node.getEmulatedArchitecturesList().contains(required));
     }
 
-    private static String name(String os, String architecture) {
+    private static String formatPlatform(String os, String architecture) {
         return Stream.of(os.toLowerCase(Locale.ROOT), Architecture.normalize(architecture))
                 .filter(part -> !part.isEmpty())
                 .collect(Collectors.joining("/"));

@@ -20,7 +20,7 @@ public final class PortClaims {
      * @param holder the name of that service
      * @param message the error message, in Docker's wording
      */
-    public record Conflict(int number, String holder, String text) {}
+    public record Conflict(int number, String holder, String message) {}
 
     private record Port(boolean udp, int number) {
         static Port of(PortConfig.Protocol protocol, int number) {
@@ -44,14 +44,14 @@ public final class PortClaims {
 
     /** Returns the conflicts that an additional service with these ports would have. */
     public List<Conflict> conflicts(List<IngressPort> ingressPorts, List<PortConfig> hostPorts) {
-        Stream<Optional<Conflict>> ofHost = hostPorts.stream()
+        Stream<Optional<Conflict>> hostConflicts = hostPorts.stream()
                 .map(port -> Port.of(port.getProtocol(), port.getPublishedPort()))
                 .map(port -> conflict(port, ingress, "an ingress port"));
-        Stream<Optional<Conflict>> ofIngress = ingressPorts.stream()
+        Stream<Optional<Conflict>> ingressConflicts = ingressPorts.stream()
                 .map(port -> Port.of(port.getProtocol(), port.getPublishedPort()))
                 .map(port -> conflict(port, ingress, "an ingress port")
                         .or(() -> conflict(port, host, "a host-published port")));
-        return Stream.concat(ofHost, ofIngress).flatMap(Optional::stream).toList();
+        return Stream.concat(hostConflicts, ingressConflicts).flatMap(Optional::stream).toList();
     }
 
     private static Optional<Conflict> conflict(Port port, Map<Port, String> holders, String use) {

@@ -1,6 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
@@ -24,30 +24,30 @@ public final class PortScopeLabels {
      * Returns the service's ingress ports with the scopes from its labels applied. A port's own scope takes precedence.
      */
     static List<IngressPort> apply(ServiceSpec spec) {
-        Map<String, String> places = places(spec);
+        Map<String, String> scopes = scopes(spec);
         return spec.getEndpoint().getPortsList().stream()
                 .map(port -> port.getOnlyAt().isEmpty()
-                        ? port.toBuilder().setOnlyAt(places.getOrDefault(PREFIX + port.getPublishedPort(), "")).build()
+                        ? port.toBuilder().setOnlyAt(scopes.getOrDefault(PREFIX + port.getPublishedPort(), "")).build()
                         : port)
                 .toList();
     }
 
     /** Returns the spec without the port scopes that came from its labels, so that changed labels can take effect. */
-    public static ServiceSpec without(ServiceSpec spec) {
-        Map<String, String> places = places(spec);
-        if (places.isEmpty()) {
+    public static ServiceSpec unapply(ServiceSpec spec) {
+        Map<String, String> scopes = scopes(spec);
+        if (scopes.isEmpty()) {
             return spec;
         }
-        ServiceSpec.Builder without = spec.toBuilder();
-        for (IngressPort.Builder port : without.getEndpointBuilder().getPortsBuilderList()) {
-            if (port.getOnlyAt().equals(places.get(PREFIX + port.getPublishedPort()))) {
+        ServiceSpec.Builder builder = spec.toBuilder();
+        for (IngressPort.Builder port : builder.getEndpointBuilder().getPortsBuilderList()) {
+            if (port.getOnlyAt().equals(scopes.get(PREFIX + port.getPublishedPort()))) {
                 port.clearOnlyAt();
             }
         }
-        return without.build();
+        return builder.build();
     }
 
-    private static Map<String, String> places(ServiceSpec spec) {
+    private static Map<String, String> scopes(ServiceSpec spec) {
         return spec.getLabelsList().stream()
                 .filter(label -> label.getKey().startsWith(PREFIX))
                 .collect(Collectors.toMap(Label::getKey, Label::getValue, (first, _) -> first));
@@ -56,12 +56,12 @@ public final class PortScopeLabels {
     /**
      * Rejects a label for a port that is not published, so that a mistyped number does not leave a port open unnoticed.
      */
-    static void check(ServiceSpec spec, ProblemCollector check) {
+    static void check(ServiceSpec spec, ProblemCollector problems) {
         for (Label label : spec.getLabelsList()) {
             String key = label.getKey();
-            check.entry(key).require(!key.startsWith(PREFIX) || spec.getEndpoint().getPortsList().stream()
+            problems.entry(key).require(!key.startsWith(PREFIX) || spec.getEndpoint().getPortsList().stream()
                     .anyMatch(port -> key.equals(PREFIX + port.getPublishedPort())),
-                    quoted(key) + " is for a port that the service does not publish on every node: remove the label");
+                    quote(key) + " is for a port that the service does not publish on every node: remove the label");
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 final class PortValidation {
 
     private static final int MAX_PORT = 65_535;
-    private static final String BYTE = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
-    private static final Pattern IPV4 = Pattern.compile(BYTE + "(?:\\." + BYTE + "){3}");
+    private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
+    private static final Pattern IPV4 = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
     /** Only a rough check; the node that opens the port parses the address strictly. */
     private static final Pattern IPV6 = Pattern.compile("(?=.*:.*:)[0-9a-fA-F:.]{2,45}");
     /** The kernel's rule for interface names, excluding names that could be mistaken for an address. */
@@ -26,59 +26,59 @@ final class PortValidation {
 
     private PortValidation() {}
 
-    static void check(ServiceSpec spec, ProblemCollector check) {
+    static void check(ServiceSpec spec, ProblemCollector problems) {
         PortValidation validation = new PortValidation();
-        validation.checkHostPorts(spec.getTask().getPortsList(), check.field("task.ports", "publish"));
-        PortScopeLabels.check(spec, check.field("labels", "labels"));
-        validation.checkIngressPorts(PortScopeLabels.apply(spec), check.field("endpoint.ports", "publish"));
+        validation.checkHostPorts(spec.getTask().getPortsList(), problems.field("task.ports", "publish"));
+        PortScopeLabels.check(spec, problems.field("labels", "labels"));
+        validation.checkIngressPorts(PortScopeLabels.apply(spec), problems.field("endpoint.ports", "publish"));
     }
 
-    private void checkHostPorts(List<PortConfig> ports, ProblemCollector all) {
-        Set<PortConfig> given = new HashSet<>();
+    private void checkHostPorts(List<PortConfig> ports, ProblemCollector parent) {
+        Set<PortConfig> seen = new HashSet<>();
         for (PortConfig port : ports) {
-            ProblemCollector check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
-            if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), check)
-                    && check.require(port.getMode() == PortConfig.PublishMode.HOST, "port " + port.getTargetPort()
-                            + " needs " + check.term("mode=host", "mode: host")
+            ProblemCollector problems = parent.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), problems)
+                    && problems.require(port.getMode() == PortConfig.PublishMode.HOST, "port " + port.getTargetPort()
+                            + " needs " + problems.spelling("mode=host", "mode: host")
                             + ": what every node answers on is no port of the task's, but the service's")
-                    && check.require(given.add(SpecDefaults.complete(port)), "target port " + port.getTargetPort()
-                            + '/' + word(port.getProtocol()) + " is given twice")) {
-                checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), check);
+                    && problems.require(seen.add(SpecDefaults.complete(port)), "target port " + port.getTargetPort()
+                            + '/' + protocolName(port.getProtocol()) + " is given twice")) {
+                checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), problems);
             }
         }
     }
 
-    private void checkIngressPorts(List<IngressPort> ports, ProblemCollector all) {
+    private void checkIngressPorts(List<IngressPort> ports, ProblemCollector parent) {
         for (IngressPort port : ports) {
-            ProblemCollector check = all.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
-            if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), check)) {
-                checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), check);
+            ProblemCollector problems = parent.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), problems)) {
+                checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), problems);
             }
-            String place = port.getOnlyAt();
-            check.require(place.isEmpty() || IPV4.matcher(place).matches() || IPV6.matcher(place).matches()
-                    || INTERFACE.matcher(place).matches(),
-                    quoted(place) + " is neither an IP address nor the name of a node's interface");
+            String scope = port.getOnlyAt();
+            problems.require(scope.isEmpty() || IPV4.matcher(scope).matches() || IPV6.matcher(scope).matches()
+                    || INTERFACE.matcher(scope).matches(),
+                    quote(scope) + " is neither an IP address nor the name of a node's interface");
         }
     }
 
-    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published, ProblemCollector check) {
-        return check.require(protocol != PortConfig.Protocol.UNRECOGNIZED,
+    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published, ProblemCollector problems) {
+        return problems.require(protocol != PortConfig.Protocol.UNRECOGNIZED,
                 "the protocol is not known to this manager: use TCP or UDP")
-                && checkNumber("target", target, check)
-                && (published == 0 || checkNumber("published", published, check));
+                && checkNumber("target", target, problems)
+                && (published == 0 || checkNumber("published", published, problems));
     }
 
-    private static boolean checkNumber(String which, int port, ProblemCollector check) {
-        return check.require(port >= 1 && port <= MAX_PORT,
-                "the " + which + " port " + Integer.toUnsignedString(port) + " is not possible: use 1 to " + MAX_PORT);
+    private static boolean checkNumber(String role, int port, ProblemCollector problems) {
+        return problems.require(port >= 1 && port <= MAX_PORT,
+                "the " + role + " port " + Integer.toUnsignedString(port) + " is not possible: use 1 to " + MAX_PORT);
     }
 
-    private void checkPublishedOnce(PortConfig.Protocol protocol, int port, ProblemCollector check) {
-        String name = port + "/" + word(protocol);
-        check.require(port == 0 || published.add(name), "duplicate published ports provided: " + name);
+    private void checkPublishedOnce(PortConfig.Protocol protocol, int port, ProblemCollector problems) {
+        String name = port + "/" + protocolName(protocol);
+        problems.require(port == 0 || published.add(name), "duplicate published ports provided: " + name);
     }
 
-    private static String word(PortConfig.Protocol protocol) {
+    private static String protocolName(PortConfig.Protocol protocol) {
         return protocol == PortConfig.Protocol.PROTOCOL_UNSPECIFIED
                 ? "tcp"
                 : protocol.name().toLowerCase(Locale.ROOT);

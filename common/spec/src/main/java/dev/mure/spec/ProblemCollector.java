@@ -1,7 +1,7 @@
 package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.MAX_REPLICAS;
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quote;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
@@ -75,57 +75,57 @@ final class ProblemCollector {
     }
 
     /** Returns a collector for the same location with a different subject in its messages. */
-    ProblemCollector named(String otherSubject) {
-        return new ProblemCollector(problems, syntax, location, otherSubject);
+    ProblemCollector withSubject(String newSubject) {
+        return new ProblemCollector(problems, syntax, location, newSubject);
     }
 
     /** Returns the spelling of a setting for the current syntax: CLI flags or compose file. */
-    String term(String inFlags, String inCompose) {
+    String spelling(String inFlags, String inCompose) {
         return syntax == Syntax.FLAGS ? inFlags : inCompose;
     }
 
     /** Records an error unless the condition holds, and returns the condition. */
-    boolean require(boolean holds, String text) {
-        if (!holds) {
+    boolean require(boolean condition, String text) {
+        if (!condition) {
             fail(text);
         }
-        return holds;
+        return condition;
     }
 
     void fail(String text) {
         problems.add(new SpecProblem(Severity.ERROR, location, subject, text));
     }
 
-    void warnIf(boolean applies, String text) {
-        if (applies) {
+    void warnIf(boolean condition, String text) {
+        if (condition) {
             problems.add(new SpecProblem(Severity.WARNING, location, subject, text));
         }
     }
 
-    boolean atMost(int count, int limit) {
+    boolean requireAtMost(int count, int limit) {
         return require(count <= limit, count + " are too many: at most " + limit);
     }
 
-    boolean duration(Duration duration) {
+    boolean checkDuration(Duration duration) {
         return require(Durations.isValid(duration), "not a valid duration")
                 && require(!Durations.isNegative(duration), Durations.toString(duration) + " cannot be negative")
                 && require(Durations.compare(duration, MAX_DURATION) <= 0,
                         Durations.toString(duration) + " is too long: at most 3650 days");
     }
 
-    void labels(List<Label> labels) {
-        atMost(labels.size(), SpecLimits.LABELS);
+    void checkLabels(List<Label> labels) {
+        requireAtMost(labels.size(), SpecLimits.LABELS);
         Set<String> keys = new HashSet<>();
         for (Label label : labels) {
             String key = label.getKey();
-            ProblemCollector check = entry(key);
-            check.require(key.length() <= SpecLimits.LABEL_KEY,
-                    quoted(key) + " is too long: a key has at most " + SpecLimits.LABEL_KEY + " characters");
-            check.require(label.getValue().length() <= SpecLimits.LABEL_VALUE, "the value of " + quoted(key)
+            ProblemCollector entryProblems = entry(key);
+            entryProblems.require(key.length() <= SpecLimits.LABEL_KEY,
+                    quote(key) + " is too long: a key has at most " + SpecLimits.LABEL_KEY + " characters");
+            entryProblems.require(label.getValue().length() <= SpecLimits.LABEL_VALUE, "the value of " + quote(key)
                     + " is too long: at most " + SpecLimits.LABEL_VALUE + " characters");
-            check.require(!key.isEmpty(), "a label needs a key");
-            check.require(keys.add(key), quoted(key) + " is given twice");
-            check.texts(List.of(key, label.getValue()));
+            entryProblems.require(!key.isEmpty(), "a label needs a key");
+            entryProblems.require(keys.add(key), quote(key) + " is given twice");
+            entryProblems.checkNoNul(List.of(key, label.getValue()));
         }
     }
 
@@ -134,12 +134,12 @@ final class ProblemCollector {
      *
      * @param min the smallest allowed count; a percentage must always be at least 1
      */
-    boolean share(Share share, int least) {
+    boolean checkShare(Share share, int min) {
         int count = share.getCount();
         return switch (share.getKindCase()) {
             case COUNT -> require(Integer.compareUnsigned(count, MAX_REPLICAS) <= 0, Integer.toUnsignedString(count)
-                    + " is too many: at most " + MAX_REPLICAS + (least == 0 ? ", 0 for all at once" : ""))
-                    && require(count >= least, count + " is too few: at least " + least);
+                    + " is too many: at most " + MAX_REPLICAS + (min == 0 ? ", 0 for all at once" : ""))
+                    && require(count >= min, count + " is too few: at least " + min);
             case PERCENT -> require(share.getPercent() >= 1 && share.getPercent() <= 100,
                     Integer.toUnsignedString(share.getPercent())
                             + "% is not possible: use 1% to 100%, or a number of slots");
@@ -148,9 +148,9 @@ final class ProblemCollector {
     }
 
     /** Rejects strings that contain NUL, because the kernel would silently truncate them there. */
-    boolean texts(List<String> texts) {
-        List<String> truncated = texts.stream().filter(text -> text.indexOf('\0') >= 0).toList();
-        truncated.forEach(text -> fail(quoted(text) + " holds a NUL character"));
+    boolean checkNoNul(List<String> strings) {
+        List<String> truncated = strings.stream().filter(text -> text.indexOf('\0') >= 0).toList();
+        truncated.forEach(text -> fail(quote(text) + " holds a NUL character"));
         return truncated.isEmpty();
     }
 }

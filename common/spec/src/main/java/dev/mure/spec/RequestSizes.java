@@ -14,47 +14,47 @@ import java.util.Map;
 public final class RequestSizes {
 
     /** A message of at most this size cannot exceed the limit on list length or string length. */
-    private static final int HARMLESS_BYTES = Math.min(SpecLimits.ELEMENTS, SpecLimits.TEXT_BYTES);
+    private static final int SAFE_MESSAGE_BYTES = Math.min(SpecLimits.ELEMENTS, SpecLimits.TEXT_BYTES);
 
     private RequestSizes() {}
 
     public static void check(Message request) throws InvalidSpecException {
-        ProblemCollector.enforce(check -> {
-            if (checkTotal(request, check)) {
-                checkParts(request, check);
+        ProblemCollector.enforce(problems -> {
+            if (checkTotal(request, problems)) {
+                checkFields(request, problems);
             }
         });
     }
 
-    static boolean checkTotal(Message request, ProblemCollector check) {
+    static boolean checkTotal(Message request, ProblemCollector problems) {
         int size = request.getSerializedSize();
-        return check.require(size <= SpecLimits.REQUEST_BYTES,
+        return problems.require(size <= SpecLimits.REQUEST_BYTES,
                 "the request has " + size + " bytes: at most " + SpecLimits.REQUEST_BYTES + " (1 MiB) are allowed");
     }
 
-    static void checkParts(Message message, ProblemCollector whole) {
-        if (message.getSerializedSize() <= HARMLESS_BYTES) {
+    static void checkFields(Message message, ProblemCollector parent) {
+        if (message.getSerializedSize() <= SAFE_MESSAGE_BYTES) {
             return;
         }
         for (Map.Entry<FieldDescriptor, Object> field : message.getAllFields().entrySet()) {
-            ProblemCollector check = whole.field(field.getKey().getName(), field.getKey().getName());
+            ProblemCollector problems = parent.field(field.getKey().getName(), field.getKey().getName());
             Collection<?> values = field.getValue() instanceof List<?> list ? list : List.of(field.getValue());
-            if (checkLength(values, check)) {
-                values.forEach(value -> checkValue(value, check));
+            if (checkLength(values, problems)) {
+                values.forEach(value -> checkValue(value, problems));
             }
         }
     }
 
-    static boolean checkLength(Collection<?> values, ProblemCollector check) {
-        return check.require(values.size() <= SpecLimits.ELEMENTS,
+    static boolean checkLength(Collection<?> values, ProblemCollector problems) {
+        return problems.require(values.size() <= SpecLimits.ELEMENTS,
                 "has " + values.size() + " elements: at most " + SpecLimits.ELEMENTS + " are allowed");
     }
 
-    private static void checkValue(Object value, ProblemCollector check) {
-        if (value instanceof Message inner) {
-            checkParts(inner, check);
+    private static void checkValue(Object value, ProblemCollector problems) {
+        if (value instanceof Message nested) {
+            checkFields(nested, problems);
         } else if (value instanceof String text && isTooLong(text)) {
-            check.fail(SpecValidation.quoted(text) + " is too long: at most " + SpecLimits.TEXT_BYTES
+            problems.fail(SpecValidation.quote(text) + " is too long: at most " + SpecLimits.TEXT_BYTES
                     + " bytes are allowed");
         }
     }

@@ -19,7 +19,7 @@ public final class SharedMemory {
     /** Returns the size in bytes that the spec requests, otherwise the engine's default. */
     public static long size(ContainerSpecOrBuilder container) {
         return container.getMountsList().stream()
-                .filter(SharedMemory::isMount)
+                .filter(SharedMemory::isShmMount)
                 .mapToLong(mount -> mount.getTmpfsOptions().getSizeBytes())
                 .filter(bytes -> bytes > 0)
                 .findFirst()
@@ -29,21 +29,21 @@ public final class SharedMemory {
     /** Sets the size, preserving the other options of an existing tmpfs mount. 0 restores the engine's default. */
     public static void resize(ContainerSpec.Builder container, long bytes) {
         List<Mount> mounts = container.getMountsList();
-        int at = 0;
-        while (at < mounts.size() && !isMount(mounts.get(at))) {
-            at++;
+        int index = 0;
+        while (index < mounts.size() && !isShmMount(mounts.get(index))) {
+            index++;
         }
         if (bytes > 0) {
-            Mount.Builder mount = at < mounts.size()
-                    ? container.getMountsBuilder(at)
+            Mount.Builder mount = index < mounts.size()
+                    ? container.getMountsBuilder(index)
                     : container.addMountsBuilder().setType(Mount.Type.TMPFS).setTarget(PATH);
             mount.getTmpfsOptionsBuilder().setSizeBytes(bytes);
-        } else if (at < mounts.size()) {
-            container.removeMounts(at);
+        } else if (index < mounts.size()) {
+            container.removeMounts(index);
         }
     }
 
-    private static boolean isMount(Mount mount) {
+    private static boolean isShmMount(Mount mount) {
         return mount.getType() == Mount.Type.TMPFS
                 && (mount.getTarget().equals(PATH) || mount.getTarget().equals(PATH + '/'));
     }

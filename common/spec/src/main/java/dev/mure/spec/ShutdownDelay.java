@@ -48,8 +48,8 @@ public final class ShutdownDelay {
         for (Label label : labels) {
             String key = label.getKey().toLowerCase(Locale.ROOT);
             boolean optsOut = switch (key) {
-                case "traefik.enable" -> isAmong(FALSE, label);
-                case "traefik.swarm.lbswarm", "traefik.docker.lbswarm" -> isAmong(TRUE, label);
+                case "traefik.enable" -> hasValueIn(FALSE, label);
+                case "traefik.swarm.lbswarm", "traefik.docker.lbswarm" -> hasValueIn(TRUE, label);
                 default -> false;
             };
             if (optsOut) {
@@ -60,7 +60,7 @@ public final class ShutdownDelay {
         return labelled;
     }
 
-    private static boolean isAmong(Set<String> values, Label label) {
+    private static boolean hasValueIn(Set<String> values, Label label) {
         return values.contains(label.getValue().toLowerCase(Locale.ROOT));
     }
 }

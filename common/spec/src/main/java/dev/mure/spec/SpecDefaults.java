@@ -40,42 +40,42 @@ public final class SpecDefaults {
     private static final Duration HEALTH_TIMEOUT = Durations.fromSeconds(30);
     private static final int HEALTH_RETRIES = 3;
     private static final Duration HEALTH_START_INTERVAL = Durations.fromSeconds(5);
-    private static final EndpointSpec USUAL_ENDPOINT =
+    private static final EndpointSpec DEFAULT_ENDPOINT =
             EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.VIP).build();
     private static final Comparator<Label> BY_KEY = Comparator.comparing(Label::getKey);
 
     private SpecDefaults() {}
 
     public static ServiceSpec complete(ServiceSpec spec) {
-        ServiceSpec.Builder full = spec.toBuilder();
-        List<Label> labels = sorted(spec.getLabelsList());
-        full.clearLabels().addAllLabels(labels);
+        ServiceSpec.Builder builder = spec.toBuilder();
+        List<Label> labels = sortByKey(spec.getLabelsList());
+        builder.clearLabels().addAllLabels(labels);
         switch (spec.getModeCase()) {
             case REPLICATED, MODE_NOT_SET -> {
                 if (!spec.getReplicated().hasReplicas()) {
-                    full.getReplicatedBuilder().setReplicas(1);
+                    builder.getReplicatedBuilder().setReplicas(1);
                 }
             }
-            case REPLICATED_JOB -> full.setReplicatedJob(complete(spec.getReplicatedJob()));
+            case REPLICATED_JOB -> builder.setReplicatedJob(complete(spec.getReplicatedJob()));
             case GLOBAL, GLOBAL_JOB -> {
             }
         }
         EndpointSpec endpoint = complete(
                 spec.getEndpoint().toBuilder().clearPorts().addAllPorts(PortScopeLabels.apply(spec)).build());
-        if (endpoint.equals(USUAL_ENDPOINT)) {
-            full.clearEndpoint();
+        if (endpoint.equals(DEFAULT_ENDPOINT)) {
+            builder.clearEndpoint();
         } else {
-            full.setEndpoint(endpoint);
+            builder.setEndpoint(endpoint);
         }
-        full.setTask(complete(spec.getTask()));
+        builder.setTask(complete(spec.getTask()));
         if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
-            RestartPolicy.Builder restart = full.getTaskBuilder().getRestartBuilder();
+            RestartPolicy.Builder restart = builder.getTaskBuilder().getRestartBuilder();
             if (restart.getCondition() == RestartPolicy.Condition.ANY) {
                 restart.setCondition(RestartPolicy.Condition.ON_FAILURE);
             }
-            return full.clearUpdate().clearRollback().build();
+            return builder.clearUpdate().clearRollback().build();
         }
-        return full.setUpdate(complete(spec.getUpdate())).setRollback(complete(spec.getRollback())).build();
+        return builder.setUpdate(complete(spec.getUpdate())).setRollback(complete(spec.getRollback())).build();
     }
 
     private static ReplicatedJobMode complete(ReplicatedJobMode job) {
@@ -90,34 +90,34 @@ public final class SpecDefaults {
      * Completes a spec that replaces an earlier one. If the image reference is only spelled differently, the stored
      * spelling is kept, so that the spec does not change.
      */
-    public static ServiceSpec complete(ServiceSpec spec, ServiceSpec before) {
-        ServiceSpec.Builder full = complete(spec).toBuilder();
-        String stored = before.getTask().getContainer().getImage();
-        ContainerSpec.Builder container = full.getTaskBuilder().getContainerBuilder();
-        if (ImageName.same(stored, container.getImage())) {
+    public static ServiceSpec complete(ServiceSpec spec, ServiceSpec previous) {
+        ServiceSpec.Builder builder = complete(spec).toBuilder();
+        String stored = previous.getTask().getContainer().getImage();
+        ContainerSpec.Builder container = builder.getTaskBuilder().getContainerBuilder();
+        if (ImageName.isSameImage(stored, container.getImage())) {
             container.setImage(stored);
         }
-        return full.build();
+        return builder.build();
     }
 
     private static EndpointSpec complete(EndpointSpec endpoint) {
-        EndpointSpec.Builder full = endpoint.toBuilder();
-        for (IngressPort.Builder port : full.getPortsBuilderList()) {
+        EndpointSpec.Builder builder = endpoint.toBuilder();
+        for (IngressPort.Builder port : builder.getPortsBuilderList()) {
             if (port.getProtocol() == PortConfig.Protocol.PROTOCOL_UNSPECIFIED) {
                 port.setProtocol(PortConfig.Protocol.TCP);
             }
         }
         if (endpoint.getMode() == EndpointSpec.Mode.MODE_UNSPECIFIED) {
-            full.setMode(EndpointSpec.Mode.VIP);
+            builder.setMode(EndpointSpec.Mode.VIP);
         }
         if (endpoint.getDrainPeriod().equals(Duration.getDefaultInstance())) {
-            full.clearDrainPeriod();
+            builder.clearDrainPeriod();
         }
-        return full.build();
+        return builder.build();
     }
 
     private static TaskSpec complete(TaskSpec task) {
-        TaskSpec.Builder full = task.toBuilder()
+        TaskSpec.Builder builder = task.toBuilder()
                 .setContainer(complete(withUsableDnsOptions(task)))
                 .setRestart(complete(task.getRestart()))
                 .clearPorts()
@@ -126,32 +126,32 @@ public final class SpecDefaults {
                 .addAllNetworks(NetworkValidation.complete(task.getNetworksList()));
         Resources resources = withoutEmptyParts(task.getResources());
         if (resources.equals(Resources.getDefaultInstance())) {
-            full.clearResources();
+            builder.clearResources();
         } else {
-            full.setResources(resources);
+            builder.setResources(resources);
         }
         if (task.getPlacement().equals(Placement.getDefaultInstance())) {
-            full.clearPlacement();
+            builder.clearPlacement();
         }
         if (task.getLogDriver().equals(LogDriver.getDefaultInstance())) {
-            full.clearLogDriver();
+            builder.clearLogDriver();
         }
-        return full.build();
+        return builder.build();
     }
 
     private static ContainerSpec withUsableDnsOptions(TaskSpec task) {
         ContainerSpec.Builder container = task.getContainer().toBuilder();
         List<String> usable = task.getContainer().getDns().getOptionsList().stream()
-                .filter(option -> !EngineValidation.hidesServices(option, task)).toList();
+                .filter(option -> !EngineValidation.breaksServiceDiscovery(option, task)).toList();
         container.getDnsBuilder().clearOptions().addAllOptions(usable);
         return container.build();
     }
 
     private static ContainerSpec complete(ContainerSpec container) {
-        ContainerSpec.Builder full = container.toBuilder();
-        List<Label> labels = sorted(container.getLabelsList());
-        List<Label> sysctls = sorted(container.getSysctlsList());
-        full.clearLabels()
+        ContainerSpec.Builder builder = container.toBuilder();
+        List<Label> labels = sortByKey(container.getLabelsList());
+        List<Label> sysctls = sortByKey(container.getSysctlsList());
+        builder.clearLabels()
                 .addAllLabels(labels)
                 .clearSysctls()
                 .addAllSysctls(sysctls)
@@ -162,17 +162,17 @@ public final class SpecDefaults {
                 .clearConfigs()
                 .addAllConfigs(FileTargets.completeConfigs(container.getConfigsList()));
         if (container.getDns().equals(DnsConfig.getDefaultInstance())) {
-            full.clearDns();
+            builder.clearDns();
         }
         if (!container.hasStopGracePeriod()) {
-            full.setStopGracePeriod(STOP_GRACE);
+            builder.setStopGracePeriod(STOP_GRACE);
         }
         if (container.getHealth().equals(HealthConfig.getDefaultInstance())) {
-            full.clearHealth();
+            builder.clearHealth();
         } else if (container.getHealth().getTestCount() > 1) {
-            full.setHealth(complete(container.getHealth()));
+            builder.setHealth(complete(container.getHealth()));
         }
-        return full.build();
+        return builder.build();
     }
 
     /**
@@ -190,18 +190,18 @@ public final class SpecDefaults {
     }
 
     private static RestartPolicy complete(RestartPolicy restart) {
-        RestartPolicy.Builder full = restart.toBuilder();
+        RestartPolicy.Builder builder = restart.toBuilder();
         if (restart.getCondition() == RestartPolicy.Condition.CONDITION_UNSPECIFIED) {
-            full.setCondition(RestartPolicy.Condition.ANY);
+            builder.setCondition(RestartPolicy.Condition.ANY);
         }
         if (!restart.hasDelay()) {
-            full.setDelay(RESTART_DELAY);
+            builder.setDelay(RESTART_DELAY);
         }
         if (!restart.hasWindow()) {
-            full.setWindow(Durations.ZERO);
+            builder.setWindow(Durations.ZERO);
         }
         Duration maxDelay = restart.hasMaxDelay() ? restart.getMaxDelay() : RESTART_MAX_DELAY;
-        return full.setMaxDelay(longer(maxDelay, full.getDelay())).build();
+        return builder.setMaxDelay(max(maxDelay, builder.getDelay())).build();
     }
 
     public static PortConfig complete(PortConfig port) {
@@ -214,61 +214,61 @@ public final class SpecDefaults {
      * Clears empty nested messages, because they are equivalent to absent ones and equivalent task specs must be equal.
      */
     private static Resources withoutEmptyParts(Resources resources) {
-        Resources.Builder full = resources.toBuilder();
+        Resources.Builder builder = resources.toBuilder();
         if (resources.getLimits().equals(ResourceAmounts.getDefaultInstance())) {
-            full.clearLimits();
+            builder.clearLimits();
         }
         if (resources.getReservations().equals(ResourceAmounts.getDefaultInstance())) {
-            full.clearReservations();
+            builder.clearReservations();
         }
-        return full.build();
+        return builder.build();
     }
 
     public static UpdateConfig complete(UpdateConfig update) {
-        UpdateConfig.Builder full = update.toBuilder()
+        UpdateConfig.Builder builder = update.toBuilder()
                 .setDelay(update.getDelay())
                 .setMonitor(orDefault(update.getMonitor(), MONITOR))
                 .setMinHealthy(update.getMinHealthy())
                 .setStartDeadline(orDefault(update.getStartDeadline(), START_DEADLINE))
                 .setCanaryWait(update.getCanaryWait());
-        full.setProgressDeadline(
-                orDefault(update.getProgressDeadline(), longer(PROGRESS_DEADLINE, full.getStartDeadline())));
+        builder.setProgressDeadline(
+                orDefault(update.getProgressDeadline(), max(PROGRESS_DEADLINE, builder.getStartDeadline())));
         if (!update.hasParallelism()) {
-            full.setParallelism(Share.newBuilder().setCount(1));
+            builder.setParallelism(Share.newBuilder().setCount(1));
         }
         if (update.getFailureAction() == UpdateConfig.FailureAction.FAILURE_ACTION_UNSPECIFIED) {
-            full.setFailureAction(UpdateConfig.FailureAction.PAUSE);
+            builder.setFailureAction(UpdateConfig.FailureAction.PAUSE);
         }
         if (update.getOrder() == UpdateConfig.Order.ORDER_UNSPECIFIED) {
-            full.setOrder(UpdateConfig.Order.STOP_FIRST);
+            builder.setOrder(UpdateConfig.Order.STOP_FIRST);
         }
-        return full.build();
+        return builder.build();
     }
 
     /** Replaces each 0 that stands for the default with the default value. */
     public static SetRollout complete(SetRollout changes) {
-        SetRollout.Builder full = changes.toBuilder();
+        SetRollout.Builder builder = changes.toBuilder();
         if (changes.hasMonitor()) {
-            full.setMonitor(orDefault(changes.getMonitor(), MONITOR));
+            builder.setMonitor(orDefault(changes.getMonitor(), MONITOR));
         }
         if (changes.hasStartDeadline()) {
-            full.setStartDeadline(orDefault(changes.getStartDeadline(), START_DEADLINE));
+            builder.setStartDeadline(orDefault(changes.getStartDeadline(), START_DEADLINE));
         }
         if (changes.hasProgressDeadline()) {
-            full.setProgressDeadline(orDefault(changes.getProgressDeadline(), PROGRESS_DEADLINE));
+            builder.setProgressDeadline(orDefault(changes.getProgressDeadline(), PROGRESS_DEADLINE));
         }
-        return full.build();
+        return builder.build();
     }
 
-    private static Duration orDefault(Duration given, Duration otherwise) {
-        return Durations.compare(given, Durations.ZERO) == 0 ? otherwise : given;
+    private static Duration orDefault(Duration value, Duration defaultValue) {
+        return Durations.compare(value, Durations.ZERO) == 0 ? defaultValue : value;
     }
 
-    private static Duration longer(Duration some, Duration other) {
-        return Durations.compare(some, other) >= 0 ? some : other;
+    private static Duration max(Duration first, Duration second) {
+        return Durations.compare(first, second) >= 0 ? first : second;
     }
 
-    static List<Label> sorted(List<Label> labels) {
+    static List<Label> sortByKey(List<Label> labels) {
         return labels.stream().sorted(BY_KEY).toList();
     }
 }

@@ -28,33 +28,33 @@ import java.util.stream.Collectors;
  */
 public final class SpecDifference {
 
-    private static final String NOTHING = "(none)";
-    private static final int MAX_TEXT = 200;
+    private static final String NONE = "(none)";
+    private static final int MAX_LENGTH = 200;
     /** Number of characters shown before the first difference in values that are too long to show in full. */
     private static final int CONTEXT = 40;
 
-    private final List<Difference> found = new ArrayList<>();
+    private final List<Difference> differences = new ArrayList<>();
 
     private SpecDifference() {}
 
     public static List<Difference> of(ServiceSpec before, ServiceSpec after) {
         SpecDifference difference = new SpecDifference();
         difference.compare("", before, after);
-        return List.copyOf(difference.found);
+        return List.copyOf(difference.differences);
     }
 
     /** Formats a difference as a human-readable line. */
-    public static String line(Difference difference) {
-        return difference.getField() + ": " + (difference.hasBefore() ? difference.getBefore() : NOTHING) + " -> "
-                + (difference.hasAfter() ? difference.getAfter() : NOTHING);
+    public static String format(Difference difference) {
+        return difference.getField() + ": " + (difference.hasBefore() ? difference.getBefore() : NONE) + " -> "
+                + (difference.hasAfter() ? difference.getAfter() : NONE);
     }
 
     private void compare(String path, Message before, Message after) {
         for (FieldDescriptor field : before.getDescriptorForType().getFields()) {
-            Object old = before.getField(field);
-            Object now = after.getField(field);
+            Object oldValue = before.getField(field);
+            Object newValue = after.getField(field);
             boolean samePresence = !field.hasPresence() || before.hasField(field) == after.hasField(field);
-            if (!old.equals(now) || !samePresence) {
+            if (!oldValue.equals(newValue) || !samePresence) {
                 compare(path + field.getName(), field, before, after);
             }
         }
@@ -63,30 +63,30 @@ public final class SpecDifference {
     private void compare(String path, FieldDescriptor field, Message before, Message after) {
         if (field.isRepeated()) {
             compareLists(path, (List<?>) before.getField(field), (List<?>) after.getField(field));
-        } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !isValue(before.getField(field))) {
+        } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !isScalarMessage(before.getField(field))) {
             compare(path + '.', (Message) before.getField(field), (Message) after.getField(field));
         } else {
-            add(path, text(before, field), text(after, field));
+            add(path, formatValue(before, field), formatValue(after, field));
         }
     }
 
     /** Compares labels and environment variables key by key, and other lists as a whole. */
     private void compareLists(String path, List<?> before, List<?> after) {
-        List<?> any = before.isEmpty() ? after : before;
-        boolean keyed = any.getFirst() instanceof Label || path.endsWith(".env");
+        List<?> nonEmpty = before.isEmpty() ? after : before;
+        boolean keyed = nonEmpty.getFirst() instanceof Label || path.endsWith(".env");
         if (!keyed) {
-            add(path, list(before), list(after));
+            add(path, formatList(before), formatList(after));
             return;
         }
-        Map<String, String> old = byKey(before);
-        Map<String, String> now = byKey(after);
-        TreeSet<String> keys = new TreeSet<>(old.keySet());
-        keys.addAll(now.keySet());
-        if (old.equals(now)) {
-            add(path, list(before), list(after));
+        Map<String, String> oldValue = byKey(before);
+        Map<String, String> newValue = byKey(after);
+        TreeSet<String> keys = new TreeSet<>(oldValue.keySet());
+        keys.addAll(newValue.keySet());
+        if (oldValue.equals(newValue)) {
+            add(path, formatList(before), formatList(after));
         }
         for (String key : keys) {
-            add(path + '.' + key, old.getOrDefault(key, NOTHING), now.getOrDefault(key, NOTHING));
+            add(path + '.' + key, oldValue.getOrDefault(key, NONE), newValue.getOrDefault(key, NONE));
         }
     }
 
@@ -106,21 +106,21 @@ public final class SpecDifference {
 
     private void add(String path, String before, String after) {
         if (!before.equals(after)) {
-            Difference.Builder difference = Difference.newBuilder().setField(oneLine(path));
+            Difference.Builder difference = Difference.newBuilder().setField(sanitize(path));
             int start = excerptStart(before, after);
-            if (!before.equals(NOTHING)) {
+            if (!before.equals(NONE)) {
                 difference.setBefore(excerpt(before, start));
             }
-            if (!after.equals(NOTHING)) {
+            if (!after.equals(NONE)) {
                 difference.setAfter(excerpt(after, start));
             }
-            found.add(difference.build());
+            differences.add(difference.build());
         }
     }
 
     /** Returns the index from which to show two different strings, so that their first difference is visible. */
     private static int excerptStart(String before, String after) {
-        if (Math.max(before.length(), after.length()) <= MAX_TEXT) {
+        if (Math.max(before.length(), after.length()) <= MAX_LENGTH) {
             return 0;
         }
         int common = Arrays.mismatch(before.toCharArray(), after.toCharArray());
@@ -129,26 +129,26 @@ public final class SpecDifference {
     }
 
     private static String excerpt(String text, int start) {
-        return (start == 0 ? "" : "…") + oneLine(text.substring(start));
+        return (start == 0 ? "" : "…") + sanitize(text.substring(start));
     }
 
-    private static boolean isValue(Object message) {
+    private static boolean isScalarMessage(Object message) {
         return message instanceof Duration || message instanceof Share;
     }
 
-    private static String text(Message holder, FieldDescriptor field) {
+    private static String formatValue(Message holder, FieldDescriptor field) {
         if (field.hasPresence() && !holder.hasField(field)) {
-            return NOTHING;
+            return NONE;
         }
         Object value = holder.getField(field);
-        return value instanceof String word && word.isEmpty() ? NOTHING : text(value);
+        return value instanceof String string && string.isEmpty() ? NONE : formatValue(value);
     }
 
-    private static String list(List<?> values) {
-        return values.isEmpty() ? NOTHING : values.stream().map(SpecDifference::text).collect(Collectors.joining(" "));
+    private static String formatList(List<?> values) {
+        return values.isEmpty() ? NONE : values.stream().map(SpecDifference::formatValue).collect(Collectors.joining(" "));
     }
 
-    private static String text(Object value) {
+    private static String formatValue(Object value) {
         return switch (value) {
             case Duration duration -> TimeText.of(duration);
             case Share share -> share.hasPercent()
@@ -160,8 +160,8 @@ public final class SpecDifference {
                     + port.getPublishedPort() + ':' + port.getTargetPort() + '/'
                     + port.getProtocol().name().toLowerCase(Locale.ROOT)
                     + (port.getClientAddressKept() ? ",client-address=kept" : "");
-            case SecretReference secret -> file(secret.getSecretName(), secret.getSecretId());
-            case ConfigReference config -> file(config.getConfigName(), config.getConfigId());
+            case SecretReference secret -> formatFile(secret.getSecretName(), secret.getSecretId());
+            case ConfigReference config -> formatFile(config.getConfigName(), config.getConfigId());
             case NetworkAttachment network -> network.getTarget() + network.getAliasesList()
                     .stream()
                     .map(alias -> ",alias=" + alias)
@@ -173,16 +173,16 @@ public final class SpecDifference {
     }
 
     /** Formats a secret or config with the short id of its version, as listings show it. */
-    private static String file(String name, String id) {
+    private static String formatFile(String name, String id) {
         return name + '@' + id.substring(0, Math.min(12, id.length()));
     }
 
-    private static String oneLine(String text) {
+    private static String sanitize(String text) {
         String line = text.codePoints()
-                .limit(MAX_TEXT)
+                .limit(MAX_LENGTH)
                 .map(c -> Character.isISOControl(c) ? '?' : c)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();
-        return text.codePointCount(0, text.length()) > MAX_TEXT ? line + '…' : line;
+        return text.codePointCount(0, text.length()) > MAX_LENGTH ? line + '…' : line;
     }
 }

@@ -22,7 +22,7 @@ public final class SpecTemplates {
     private SpecTemplates() {}
 
     /** Converts labels to the map that templates read. */
-    public static Map<String, String> labels(List<Label> labels) {
+    public static Map<String, String> toLabelMap(List<Label> labels) {
         return labels.stream().collect(Collectors.toMap(Label::getKey, Label::getValue, (first, _) -> first));
     }
 
@@ -40,29 +40,29 @@ public final class SpecTemplates {
     }
 
     /** Returns the spec with the mapper applied to every value that may contain a template. */
-    public static TaskSpec with(TaskSpec spec, UnaryOperator<String> value) {
-        if (values(spec.getContainer()).noneMatch(TaskTemplate::isValue)) {
+    public static TaskSpec mapValues(TaskSpec spec, UnaryOperator<String> mapper) {
+        if (values(spec.getContainer()).noneMatch(TaskTemplate::isTemplated)) {
             return spec;
         }
         ContainerSpec.Builder container = spec.getContainer().toBuilder();
-        container.setHostname(value.apply(container.getHostname()));
+        container.setHostname(mapper.apply(container.getHostname()));
         for (int i = 0; i < container.getEnvCount(); i++) {
             String variable = container.getEnv(i);
-            int end = variable.indexOf('=') + 1;
-            container.setEnv(i, variable.substring(0, end) + value.apply(variable.substring(end)));
+            int valueStart = variable.indexOf('=') + 1;
+            container.setEnv(i, variable.substring(0, valueStart) + mapper.apply(variable.substring(valueStart)));
         }
-        container.getMountsBuilderList().forEach(mount -> fillIn(mount, value));
+        container.getMountsBuilderList().forEach(mount -> mapMount(mount, mapper));
         return spec.toBuilder().setContainer(container).build();
     }
 
-    private static void fillIn(Mount.Builder mount, UnaryOperator<String> value) {
-        mount.setSource(value.apply(mount.getSource())).setTarget(value.apply(mount.getTarget()));
+    private static void mapMount(Mount.Builder mount, UnaryOperator<String> mapper) {
+        mount.setSource(mapper.apply(mount.getSource())).setTarget(mapper.apply(mount.getTarget()));
         if (mount.hasVolumeOptions()) {
             VolumeOptions.Builder options = mount.getVolumeOptionsBuilder();
-            options.getLabelsBuilderList().forEach(label -> label.setValue(value.apply(label.getValue())));
+            options.getLabelsBuilderList().forEach(label -> label.setValue(mapper.apply(label.getValue())));
             if (options.hasDriverConfig()) {
                 options.getDriverConfigBuilder().getOptionsBuilderList()
-                        .forEach(option -> option.setValue(value.apply(option.getValue())));
+                        .forEach(option -> option.setValue(mapper.apply(option.getValue())));
             }
         }
     }

@@ -27,82 +27,82 @@ public final class SpecValidation {
      * @throws InvalidSpecException for the first error found
      */
     public static void check(ServiceSpec spec) throws InvalidSpecException {
-        ProblemCollector.enforce(check -> check(spec, check));
+        ProblemCollector.enforce(problems -> check(spec, problems));
     }
 
     /** Returns a line for each setting that is accepted but may not behave as its author expects. */
     public static List<String> warnings(ServiceSpec spec) {
-        return ProblemCollector.collect(Syntax.FLAGS, check -> check(spec, check)).stream()
+        return ProblemCollector.collect(Syntax.FLAGS, problems -> check(spec, problems)).stream()
                 .filter(problem -> !problem.isError()).map(SpecProblem::message).toList();
     }
 
-    static void check(ServiceSpec spec, ProblemCollector check) {
-        if (!check.require(spec.getSerializedSize() <= SpecLimits.REQUEST_BYTES - 4096,
+    static void check(ServiceSpec spec, ProblemCollector problems) {
+        if (!problems.require(spec.getSerializedSize() <= SpecLimits.REQUEST_BYTES - 4096,
                 "the service spec has " + spec.getSerializedSize() + " bytes: at most 1 MiB can be stored")) {
             return;
         }
-        UnknownFields.first("spec", spec).ifPresent(unknown -> check
+        UnknownFields.findFirst("spec", spec).ifPresent(unknown -> problems
                 .fail(unknown + " is not known to this manager: install the version that the client has"));
-        checkName(spec.getName(), check.field("name", "name"));
-        check.field("labels", "labels").labels(spec.getLabelsList());
-        checkMode(spec, check);
+        checkName(spec.getName(), problems.field("name", "name"));
+        problems.field("labels", "labels").checkLabels(spec.getLabelsList());
+        checkMode(spec, problems);
         ExampleTask example = ExampleTask.of(spec);
-        example.leftAsWritten().forEach(line -> check.warnIf(true, line));
-        TaskSpecValidation.check(example.spec(), check.field("task"));
-        PortValidation.check(spec, check);
-        NetworkValidation.check(spec, check);
-        new UpdateConfigValidation("update-").check(spec.getUpdate(), check.field("update"));
-        new UpdateConfigValidation("rollback-").check(spec.getRollback(), check.field("rollback"));
+        example.unrendered().forEach(line -> problems.warnIf(true, line));
+        TaskSpecValidation.check(example.spec(), problems.field("task"));
+        PortValidation.check(spec, problems);
+        NetworkValidation.check(spec, problems);
+        new UpdateConfigValidation("update-").check(spec.getUpdate(), problems.field("update"));
+        new UpdateConfigValidation("rollback-").check(spec.getRollback(), problems.field("rollback"));
         if (spec.hasMaxUnavailable()) {
-            check.field("max_unavailable", "max-unavailable").share(spec.getMaxUnavailable(), 1);
+            problems.field("max_unavailable", "max-unavailable").checkShare(spec.getMaxUnavailable(), 1);
         }
     }
 
-    private static void checkName(String name, ProblemCollector check) {
-        if (check.require(!name.isEmpty(), "a service needs a name")) {
-            check.require(name.length() <= MAX_NAME,
-                    quoted(name) + " is too long: a service name has at most " + MAX_NAME + " characters");
-            check.require(NAME.matcher(name).matches(), quoted(name) + " must be valid as a DNS name component:"
+    private static void checkName(String name, ProblemCollector problems) {
+        if (problems.require(!name.isEmpty(), "a service needs a name")) {
+            problems.require(name.length() <= MAX_NAME,
+                    quote(name) + " is too long: a service name has at most " + MAX_NAME + " characters");
+            problems.require(NAME.matcher(name).matches(), quote(name) + " must be valid as a DNS name component:"
                     + " letters, digits, '-' and '_', first and last a letter or digit");
         }
     }
 
-    private static void checkMode(ServiceSpec spec, ProblemCollector check) {
-        checkCount(spec.getReplicated().getReplicas(), check.field("replicated.replicas", "replicas"));
+    private static void checkMode(ServiceSpec spec, ProblemCollector problems) {
+        checkCount(spec.getReplicated().getReplicas(), problems.field("replicated.replicas", "replicas"));
         checkCount(spec.getReplicatedJob().getTotalCompletions(),
-                check.field("replicated_job.total_completions", "replicas"));
+                problems.field("replicated_job.total_completions", "replicas"));
         checkCount(spec.getReplicatedJob().getMaxConcurrent(),
-                check.field("replicated_job.max_concurrent", "max-concurrent"));
+                problems.field("replicated_job.max_concurrent", "max-concurrent"));
         if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
-            check.field("update").require(spec.getUpdate().equals(UpdateConfig.getDefaultInstance()),
+            problems.field("update").require(spec.getUpdate().equals(UpdateConfig.getDefaultInstance()),
                     "jobs may not have an update config: leave out "
-                            + check.term("update-… and rollback-…", "update and rollback"));
-            check.field("rollback").warnIf(!spec.getRollback().equals(UpdateConfig.getDefaultInstance()),
+                            + problems.spelling("update-… and rollback-…", "update and rollback"));
+            problems.field("rollback").warnIf(!spec.getRollback().equals(UpdateConfig.getDefaultInstance()),
                     "the rollback config of a job has no effect: leave it out");
         }
     }
 
-    private static void checkCount(int count, ProblemCollector check) {
-        check.require(Integer.compareUnsigned(count, MAX_REPLICAS) <= 0,
+    private static void checkCount(int count, ProblemCollector problems) {
+        problems.require(Integer.compareUnsigned(count, MAX_REPLICAS) <= 0,
                 Integer.toUnsignedString(count) + " is too many: at most " + MAX_REPLICAS);
     }
 
     public static void checkImage(String image) throws InvalidSpecException {
-        ProblemCollector.enforce(check -> TaskSpecValidation.checkImage(image, check));
+        ProblemCollector.enforce(problems -> TaskSpecValidation.checkImage(image, problems));
     }
 
-    public static void checkLabels(String where, List<Label> labels) throws InvalidSpecException {
-        ProblemCollector.enforce(check -> check.named(where).labels(labels));
+    public static void checkLabels(String subject, List<Label> labels) throws InvalidSpecException {
+        ProblemCollector.enforce(problems -> problems.withSubject(subject).checkLabels(labels));
     }
 
     /** Returns a name unchanged, or quoted if it could be misread. */
-    public static String plain(String name) {
-        String quoted = quoted(name);
+    public static String quoteIfNeeded(String name) {
+        String quoted = quote(name);
         return quoted.equals('"' + name + '"') && !name.contains(" ") ? name : quoted;
     }
 
     /** Quotes untrusted input for a message, truncating it and replacing control characters. */
-    public static String quoted(String text) {
+    public static String quote(String text) {
         String line = text.codePoints()
                 .limit(80)
                 .map(c -> Character.isISOControl(c) ? '?' : c)

@@ -1,7 +1,7 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.plain;
-import static dev.mure.spec.SpecValidation.quoted;
+import static dev.mure.spec.SpecValidation.quoteIfNeeded;
+import static dev.mure.spec.SpecValidation.quote;
 
 import dev.mure.node.AddressRange;
 import dev.mure.spec.SpecProblem.Kind;
@@ -31,7 +31,7 @@ public final class StackValidation {
 
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_-]{0,61}[a-zA-Z0-9])?");
     /** A longer dependency cycle is truncated in the error message. */
-    private static final int CYCLE_SHOWN = 10;
+    private static final int MAX_SHOWN_CYCLE_LENGTH = 10;
 
     private StackValidation() {}
 
@@ -41,71 +41,71 @@ public final class StackValidation {
      * @throws InvalidSpecException for the first error found
      */
     public static void checkStructure(StackSpec stack) throws InvalidSpecException {
-        ProblemCollector.enforce(check -> checkStructure(stack, check));
+        ProblemCollector.enforce(problems -> checkStructure(stack, problems));
     }
 
     /** Validates the total size of a stack's service specs. */
     public static void checkSize(String stack, long bytes) throws InvalidSpecException {
-        ProblemCollector.enforce(check -> checkSize(stack, bytes, check));
+        ProblemCollector.enforce(problems -> checkSize(stack, bytes, problems));
     }
 
-    public static boolean isName(String name) {
+    public static boolean isValidName(String name) {
         return NAME.matcher(name).matches();
     }
 
     /** Returns all errors and warnings about the stack and everything in it. */
     public static List<SpecProblem> problems(StackSpec stack, Syntax syntax) {
-        return ProblemCollector.collect(syntax, check -> {
-            checkStructure(stack, check);
+        return ProblemCollector.collect(syntax, problems -> {
+            checkStructure(stack, problems);
             // An invalid stack name would be reported again for each of the stack's objects.
-            if (isName(stack.getName())) {
-                checkServices(stack, check);
-                checkAliases(stack, check);
-                checkNetworks(stack.getNetworksList(), check);
-                checkFiles(Kind.SECRET, stack.getSecretsList(), check);
-                checkFiles(Kind.CONFIG, stack.getConfigsList(), check);
-                RequestSizes.checkTotal(stack, check);
+            if (isValidName(stack.getName())) {
+                checkServices(stack, problems);
+                checkAliases(stack, problems);
+                checkNetworks(stack.getNetworksList(), problems);
+                checkFiles(Kind.SECRET, stack.getSecretsList(), problems);
+                checkFiles(Kind.CONFIG, stack.getConfigsList(), problems);
+                RequestSizes.checkTotal(stack, problems);
             }
         });
     }
 
-    private static void checkStructure(StackSpec stack, ProblemCollector check) {
-        check.field("name").require(isName(stack.getName()), "stack: " + quoted(stack.getName())
+    private static void checkStructure(StackSpec stack, ProblemCollector problems) {
+        problems.field("name").require(isValidName(stack.getName()), "stack: " + quote(stack.getName())
                 + " is not a valid name: use 1 to 63 letters, digits and -_, first and last a letter or digit");
-        check.require(stack.getServicesCount() > 0, "stack " + stack.getName() + " has no services");
+        problems.require(stack.getServicesCount() > 0, "stack " + stack.getName() + " has no services");
         List<String> services = stack.getServicesList().stream().map(service -> service.getSpec().getName()).toList();
-        checkUnique(Kind.SERVICE, services, check);
-        checkUnique(Kind.SECRET, stack.getSecretsList().stream().distinct().map(StackFile::getName).toList(), check);
-        checkUnique(Kind.CONFIG, stack.getConfigsList().stream().distinct().map(StackFile::getName).toList(), check);
-        checkDependencies(stack, check);
+        checkUnique(Kind.SERVICE, services, problems);
+        checkUnique(Kind.SECRET, stack.getSecretsList().stream().distinct().map(StackFile::getName).toList(), problems);
+        checkUnique(Kind.CONFIG, stack.getConfigsList().stream().distinct().map(StackFile::getName).toList(), problems);
+        checkDependencies(stack, problems);
         checkSize(stack.getName(), stack.getServicesList().stream().mapToLong(StackService::getSerializedSize).sum(),
-                check);
+                problems);
     }
 
-    private static void checkSize(String stack, long bytes, ProblemCollector check) {
-        check.field("services").require(bytes <= SpecLimits.STACK_BYTES, "stack " + stack
+    private static void checkSize(String stack, long bytes, ProblemCollector problems) {
+        problems.field("services").require(bytes <= SpecLimits.STACK_BYTES, "stack " + stack
                 + ": its services have more than " + SpecLimits.STACK_BYTES
                 + " bytes of settings: make several stacks of it, or put long texts into configs");
     }
 
-    private static void checkUnique(Kind kind, List<String> names, ProblemCollector check) {
+    private static void checkUnique(Kind kind, List<String> names, ProblemCollector problems) {
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         for (String name : names) {
-            check.object(kind, name).named(ObjectValidation.word(kind) + " " + plain(name)).require(seen.add(name),
+            problems.object(kind, name).withSubject(ObjectValidation.kindName(kind) + " " + quoteIfNeeded(name)).require(seen.add(name),
                     "is there twice: give one of them another name");
         }
     }
 
-    private static void checkDependencies(StackSpec stack, ProblemCollector check) {
+    private static void checkDependencies(StackSpec stack, ProblemCollector problems) {
         Map<String, List<String>> dependencies = new LinkedHashMap<>();
         stack.getServicesList()
                 .forEach(service -> dependencies.put(service.getSpec().getName(), service.getDependsOnList()));
         dependencies.forEach((service, names) -> names.stream().filter(name -> !dependencies.containsKey(name))
-                .forEach(name -> check.object(Kind.SERVICE, service).field("depends_on", "service " + plain(service))
-                        .fail("depends on " + plain(name) + ", which is no service of the stack")));
+                .forEach(name -> problems.object(Kind.SERVICE, service).field("depends_on", "service " + quoteIfNeeded(service))
+                        .fail("depends on " + quoteIfNeeded(name) + ", which is no service of the stack")));
         Set<String> visited = new HashSet<>();
         for (String service : dependencies.keySet()) {
-            checkCycles(service, dependencies, visited, check);
+            checkCycles(service, dependencies, visited, problems);
         }
     }
 
@@ -113,11 +113,11 @@ public final class StackValidation {
      * Runs an iterative depth-first search, because a dependency chain may span the whole stack. Reports at most one
      * cycle.
      */
-    private static void checkCycles(String first, Map<String, List<String>> dependencies, Set<String> visited,
-            ProblemCollector check) {
+    private static void checkCycles(String start, Map<String, List<String>> dependencies, Set<String> visited,
+            ProblemCollector problems) {
         SequencedMap<String, Iterator<String>> path = new LinkedHashMap<>();
-        if (visited.add(first)) {
-            path.put(first, dependencies.getOrDefault(first, List.of()).iterator());
+        if (visited.add(start)) {
+            path.put(start, dependencies.getOrDefault(start, List.of()).iterator());
         }
         while (!path.isEmpty()) {
             Map.Entry<String, Iterator<String>> last = path.lastEntry();
@@ -128,12 +128,12 @@ public final class StackValidation {
             String next = last.getValue().next();
             if (path.containsKey(next)) {
                 List<String> cycle = path.keySet().stream().dropWhile(name -> !name.equals(next))
-                        .map(SpecValidation::plain).toList();
-                check.object(Kind.SERVICE, last.getKey()).field("depends_on", "depends_on").entry(next)
+                        .map(SpecValidation::quoteIfNeeded).toList();
+                problems.object(Kind.SERVICE, last.getKey()).field("depends_on", "depends_on").entry(next)
                         .fail("these services wait for each other: "
-                                + String.join(", ", cycle.subList(0, Math.min(cycle.size(), CYCLE_SHOWN)))
-                                + (cycle.size() > CYCLE_SHOWN ? ", …, " : ", ") + plain(next)
-                                + check.term("", ": leave one dependency out"));
+                                + String.join(", ", cycle.subList(0, Math.min(cycle.size(), MAX_SHOWN_CYCLE_LENGTH)))
+                                + (cycle.size() > MAX_SHOWN_CYCLE_LENGTH ? ", …, " : ", ") + quoteIfNeeded(next)
+                                + problems.spelling("", ": leave one dependency out"));
                 return;
             }
             if (visited.add(next)) {
@@ -142,32 +142,32 @@ public final class StackValidation {
         }
     }
 
-    private static void checkServices(StackSpec stack, ProblemCollector whole) {
-        RequestSizes.checkLength(stack.getServicesList(), whole.field("services", "services"));
+    private static void checkServices(StackSpec stack, ProblemCollector parent) {
+        RequestSizes.checkLength(stack.getServicesList(), parent.field("services", "services"));
         PortClaims claims = new PortClaims();
         for (StackService service : stack.getServicesList()) {
             ServiceSpec spec = service.getSpec();
-            ProblemCollector check = whole.object(Kind.SERVICE, spec.getName());
-            SpecValidation.check(spec, check);
-            RequestSizes.checkParts(spec, check);
+            ProblemCollector problems = parent.object(Kind.SERVICE, spec.getName());
+            SpecValidation.check(spec, problems);
+            RequestSizes.checkFields(spec, problems);
             List<IngressPort> ingress = spec.getEndpoint().getPortsList();
             List<PortConfig> host = spec.getTask().getPortsList();
-            claims.conflicts(ingress, host).forEach(conflict -> check.field("endpoint.ports", "publish")
-                    .entry(conflict.number()).fail(conflict.text() + ": choose another one"));
+            claims.conflicts(ingress, host).forEach(conflict -> problems.field("endpoint.ports", "publish")
+                    .entry(conflict.number()).fail(conflict.message() + ": choose another one"));
             claims.add(spec.getName(), ingress, host);
         }
     }
 
-    private static void checkAliases(StackSpec stack, ProblemCollector check) {
+    private static void checkAliases(StackSpec stack, ProblemCollector problems) {
         Map<String, ServiceSpec> services = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         stack.getServicesList().forEach(service -> services.put(service.getSpec().getName(), service.getSpec()));
         for (ServiceSpec spec : services.values()) {
             for (NetworkAttachment network : spec.getTask().getNetworksList()) {
                 for (String alias : network.getAliasesList()) {
                     ServiceSpec other = services.getOrDefault(alias, spec);
-                    boolean hides = !other.getName().equals(spec.getName()) && other.getTask().getNetworksList()
-                            .stream().anyMatch(theirs -> theirs.getTarget().equals(network.getTarget()));
-                    check.object(Kind.SERVICE, spec.getName()).field("task.networks").entry(alias).require(!hides,
+                    boolean shadows = !other.getName().equals(spec.getName()) && other.getTask().getNetworksList()
+                            .stream().anyMatch(otherNetwork -> otherNetwork.getTarget().equals(network.getTarget()));
+                    problems.object(Kind.SERVICE, spec.getName()).field("task.networks").entry(alias).require(!shadows,
                             "alias " + alias + " would hide service " + other.getName() + " in network "
                                     + network.getTarget() + ": use another name");
                 }
@@ -175,27 +175,27 @@ public final class StackValidation {
         }
     }
 
-    private static void checkNetworks(List<StackNetwork> networks, ProblemCollector whole) {
+    private static void checkNetworks(List<StackNetwork> networks, ProblemCollector parent) {
         record Subnet(String network, AddressRange range) {}
         List<Subnet> subnets = new ArrayList<>();
         for (StackNetwork network : networks) {
-            ProblemCollector check = whole.object(Kind.NETWORK, network.getName());
-            ObjectValidation.checkNetwork(network.getName(), network.getLabelsList(), network.getNetwork(), check);
+            ProblemCollector problems = parent.object(Kind.NETWORK, network.getName());
+            ObjectValidation.checkNetwork(network.getName(), network.getLabelsList(), network.getNetwork(), problems);
             AddressRange.parse(network.getNetwork().getSubnet()).ifPresent(range -> {
                 subnets.stream().filter(other -> other.range().overlaps(range)).findFirst()
-                        .ifPresent(other -> check.field("network.subnet").fail(range + " overlaps " + other.range()
+                        .ifPresent(other -> problems.field("network.subnet").fail(range + " overlaps " + other.range()
                                 + " of network " + other.network() + ": use another range"));
                 subnets.add(new Subnet(network.getName(), range));
             });
         }
     }
 
-    private static void checkFiles(Kind kind, List<StackFile> files, ProblemCollector whole) {
+    private static void checkFiles(Kind kind, List<StackFile> files, ProblemCollector parent) {
         for (StackFile file : files) {
-            ProblemCollector check = whole.object(kind, file.getName());
-            ObjectValidation.checkFileName(kind, file.getName(), check);
-            ObjectValidation.checkFileContent(kind, file.getName(), file.getData(), file.getTemplateDriver(), check);
-            check.field("labels", "labels").labels(file.getLabelsList());
+            ProblemCollector problems = parent.object(kind, file.getName());
+            ObjectValidation.checkFileName(kind, file.getName(), problems);
+            ObjectValidation.checkFileContent(kind, file.getName(), file.getData(), file.getTemplateDriver(), problems);
+            problems.field("labels", "labels").checkLabels(file.getLabelsList());
         }
     }
 }

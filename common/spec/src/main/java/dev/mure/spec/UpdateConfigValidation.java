@@ -14,26 +14,26 @@ import java.util.Map;
  *
  * @param flagPrefix the prefix of the flags that set these fields: {@code update-}, {@code rollback-}, or empty
  */
-public record UpdateConfigValidation(String flags) {
+public record UpdateConfigValidation(String flagPrefix) {
 
-    void check(UpdateConfig config, ProblemCollector check) {
+    void check(UpdateConfig config, ProblemCollector problems) {
         if (config.hasParallelism()) {
-            field("parallelism", check).share(config.getParallelism(), 0);
+            field("parallelism", problems).checkShare(config.getParallelism(), 0);
         }
-        field("delay", check).duration(config.getDelay());
-        field("monitor", check).duration(config.getMonitor());
-        field("min_healthy", check).duration(config.getMinHealthy());
-        field("start_deadline", check).duration(config.getStartDeadline());
-        field("progress_deadline", check).duration(config.getProgressDeadline());
-        field("failure_action", check).require(config.getFailureAction() != UpdateConfig.FailureAction.UNRECOGNIZED,
+        field("delay", problems).checkDuration(config.getDelay());
+        field("monitor", problems).checkDuration(config.getMonitor());
+        field("min_healthy", problems).checkDuration(config.getMinHealthy());
+        field("start_deadline", problems).checkDuration(config.getStartDeadline());
+        field("progress_deadline", problems).checkDuration(config.getProgressDeadline());
+        field("failure_action", problems).require(config.getFailureAction() != UpdateConfig.FailureAction.UNRECOGNIZED,
                 "not known to this manager: use PAUSE, CONTINUE or ROLLBACK");
         float ratio = config.getMaxFailureRatio();
-        field("max_failure_ratio", check).require(ratio >= 0 && ratio <= 1,
+        field("max_failure_ratio", problems).require(ratio >= 0 && ratio <= 1,
                 ratio + " cannot be less than 0 or bigger than 1");
-        field("order", check).require(config.getOrder() != UpdateConfig.Order.UNRECOGNIZED,
+        field("order", problems).require(config.getOrder() != UpdateConfig.Order.UNRECOGNIZED,
                 "not known to this manager: use STOP_FIRST, START_FIRST or AUTO");
-        checkCanary(config, check);
-        checkStages(config.getPauseAfterList(), field("pause_after", check));
+        checkCanary(config, problems);
+        checkStages(config.getPauseAfterList(), field("pause_after", problems));
     }
 
     /**
@@ -56,21 +56,21 @@ public record UpdateConfigValidation(String flags) {
         if (changes.hasParallelism()) {
             config.setParallelism(changes.getParallelism());
         }
-        ProblemCollector.enforce(check -> check(config.build(), check));
+        ProblemCollector.enforce(problems -> check(config.build(), problems));
     }
 
     private ProblemCollector field(String name, ProblemCollector config) {
-        return config.field(name, flags + name.replace('_', '-'));
+        return config.field(name, flagPrefix + name.replace('_', '-'));
     }
 
-    private void checkCanary(UpdateConfig config, ProblemCollector check) {
+    private void checkCanary(UpdateConfig config, ProblemCollector problems) {
         if (config.hasCanary()) {
-            field("canary", check).share(config.getCanary(), 1);
+            field("canary", problems).checkShare(config.getCanary(), 1);
         }
-        ProblemCollector wait = field("canary_wait", check);
-        if (wait.duration(config.getCanaryWait())) {
-            wait.require(config.hasCanary() || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
-                    "there is no canary to wait for: give " + check.term(flags, "") + "canary as well");
+        ProblemCollector canaryWait = field("canary_wait", problems);
+        if (canaryWait.checkDuration(config.getCanaryWait())) {
+            canaryWait.require(config.hasCanary() || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
+                    "there is no canary to wait for: give " + problems.spelling(flagPrefix, "") + "canary as well");
         }
     }
 
@@ -78,16 +78,16 @@ public record UpdateConfigValidation(String flags) {
      * Requires the stages to be strictly increasing, because any other stage would never take effect. Counts and
      * percentages are compared separately, because their relative order depends on the size of the service.
      */
-    private static void checkStages(List<Share> stages, ProblemCollector check) {
-        if (!check.require(stages.size() <= SpecLimits.STAGES,
+    private static void checkStages(List<Share> stages, ProblemCollector problems) {
+        if (!problems.require(stages.size() <= SpecLimits.STAGES,
                 stages.size() + " stages are too many: at most " + SpecLimits.STAGES)) {
             return;
         }
         Map<Share.KindCase, Share> latest = new EnumMap<>(Share.KindCase.class);
         for (Share stage : stages) {
-            Share before = check.share(stage, 1) ? latest.put(stage.getKindCase(), stage) : null;
-            if (before != null && size(stage) <= size(before)) {
-                check.fail(text(stage) + " comes after " + text(before)
+            Share previous = problems.checkShare(stage, 1) ? latest.put(stage.getKindCase(), stage) : null;
+            if (previous != null && size(stage) <= size(previous)) {
+                problems.fail(format(stage) + " comes after " + format(previous)
                         + ": each stage must be greater than the one before");
             }
         }
@@ -97,7 +97,7 @@ public record UpdateConfigValidation(String flags) {
         return share.hasPercent() ? share.getPercent() : share.getCount();
     }
 
-    private static String text(Share share) {
+    private static String format(Share share) {
         return size(share) + (share.hasPercent() ? "%" : "");
     }
 }

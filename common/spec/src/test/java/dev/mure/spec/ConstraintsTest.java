@@ -30,7 +30,7 @@ class ConstraintsTest {
 
     private static boolean met(Node node, String... constraints) {
         Placement placement = Placement.newBuilder().addAllConstraints(List.of(constraints)).build();
-        return Constraints.met(placement, node);
+        return Constraints.areMet(placement, node);
     }
 
     @ParameterizedTest
@@ -66,7 +66,7 @@ class ConstraintsTest {
         "node.labels.ssd==true, false",
         "node.labels.ssd!=true, true"})
     void oneConstraint(String constraint, boolean holds) {
-        assertThat(Constraints.fault(constraint)).isEmpty();
+        assertThat(Constraints.findError(constraint)).isEmpty();
         assertThat(met(WORKER, constraint)).isEqualTo(holds);
     }
 
@@ -117,12 +117,12 @@ class ConstraintsTest {
         "node.role==leader | \"node.role==leader\" asks for a role that no node has: use manager or worker"})
     void aFaultIsToldInOneLine(String line) {
         int bar = line.indexOf(" | ");
-        assertThat(Constraints.fault(line.substring(0, bar))).contains(line.substring(bar + 3));
+        assertThat(Constraints.findError(line.substring(0, bar))).contains(line.substring(bar + 3));
     }
 
     @Test
     void whatIsQuotedIsShortAndOnOneLine() {
-        assertThat(Constraints.fault("a\nb" + "x".repeat(1_000)).orElseThrow())
+        assertThat(Constraints.findError("a\nb" + "x".repeat(1_000)).orElseThrow())
                 .startsWith("\"a?bxxx")
                 .hasSizeLessThan(250)
                 .doesNotContain("\n");

@@ -23,7 +23,7 @@ class LongDifferenceTest {
     }
 
     private static String line(String before, String after) {
-        return SpecDifference.line(SpecDifference.of(with(before), with(after)).getFirst());
+        return SpecDifference.format(SpecDifference.of(with(before), with(after)).getFirst());
     }
 
     private static ServiceSpec with(String value) {

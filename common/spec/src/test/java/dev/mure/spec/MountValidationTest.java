@@ -78,7 +78,7 @@ class MountValidationTest {
         assertThat(SpecDifference.of(parse("image: 'db'"), parse(
                 "image: 'db' mounts { type: VOLUME source: 'db' target: '/a' read_only: true volume_options { no_copy: true"
                         + " driver_config { options { key: 'type' value: 'nfs' } } } }")))
-                .map(SpecDifference::line)
+                .map(SpecDifference::format)
                 .containsExactly("task.container.mounts: (none) -> "
                         + "type=volume,source=db,target=/a,readonly,volume-nocopy,volume-opt=type=nfs");
     }

@@ -63,7 +63,7 @@ class SwarmCompatibilityTest {
         Node.Builder node = Node.newBuilder();
         node.getDescriptionBuilder().setTrafficAddress(address);
 
-        assertThat(Constraints.met(Placement.newBuilder().addConstraints(constraint).build(), node.build()))
+        assertThat(Constraints.areMet(Placement.newBuilder().addConstraints(constraint).build(), node.build()))
                 .isEqualTo(met);
     }
 

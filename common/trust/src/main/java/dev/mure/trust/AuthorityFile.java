@@ -15,16 +15,16 @@ import java.util.Optional;
 public final class AuthorityFile {
 
     private final Path file;
-    private final SecretCipher secrecy;
+    private final SecretCipher cipher;
 
     /**
      * Creates the accessor for a node's file, without reading it.
      *
      * @param cipher protects the CA's key at rest
      */
-    public AuthorityFile(DataDirectory node, SecretCipher secrecy) {
+    public AuthorityFile(DataDirectory node, SecretCipher cipher) {
         file = node.resolve("new-authority.pem");
-        this.secrecy = secrecy;
+        this.cipher = cipher;
     }
 
     /** True if a CA is stored for a bootstrap in progress. */
@@ -42,9 +42,9 @@ public final class AuthorityFile {
             return Optional.empty();
         }
         try {
-            String text = secrecy.reveal(Files.readString(file));
-            return Optional.of(CertificateAuthority.parse(Pem.blocks(Pem.CERTIFICATE, text, 1).getFirst(),
-                    Pem.blocks(Pem.PRIVATE_KEY, text, 1).getFirst()));
+            String text = cipher.decrypt(Files.readString(file));
+            return Optional.of(CertificateAuthority.parse(Pem.decodeAll(Pem.CERTIFICATE, text, 1).getFirst(),
+                    Pem.decodeAll(Pem.PRIVATE_KEY, text, 1).getFirst()));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(file + " is damaged (" + e.getMessage() + "): empty the data directory and begin anew",
                     e);
@@ -53,8 +53,8 @@ public final class AuthorityFile {
 
     /** Stores the CA durably. */
     public void write(CertificateAuthority authority) throws IOException {
-        DurableFile.replace(file, secrecy.hide(Pem.block(Pem.CERTIFICATE, authority.root().encoded())
-                + Pem.block(Pem.PRIVATE_KEY, authority.encodedKey())));
+        DurableFile.replace(file, cipher.encrypt(Pem.encode(Pem.CERTIFICATE, authority.root().encoded())
+                + Pem.encode(Pem.PRIVATE_KEY, authority.encodedKey())));
     }
 
     /** Deletes the file, if it exists. */

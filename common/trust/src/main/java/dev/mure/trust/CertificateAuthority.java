@@ -46,27 +46,27 @@ public final class CertificateAuthority {
     /** Default and maximum validity of a node certificate, counted from the time of issue. */
     public static final Duration NODE_LIFETIME = Duration.ofDays(90);
 
-    static final String SIGNATURE = "SHA256withECDSA";
+    static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
 
     /** Certificates are backdated by this much, so that a node's clock may lag behind the CA's. */
-    static final Duration BACKDATED = Duration.ofHours(1);
+    static final Duration CLOCK_SKEW_ALLOWANCE = Duration.ofHours(1);
     private static final Duration ROOT_LIFETIME = Duration.ofDays(20 * 365);
     private static final String ROOT_NAME = "mure-ca";
     /**
      * Minimum remaining validity of an operator's CA. A CA that expires sooner would need another rotation right away.
      */
-    private static final Duration LEAST_REST = Duration.ofDays(365);
+    private static final Duration MIN_REMAINING_VALIDITY = Duration.ofDays(365);
     /**
      * Path length constraint of a root: allows one intermediate, its cross-signed successor. RFC 5280 does not count an
      * intermediate with the same name, but Go does.
      */
-    private static final int SUCCESSOR = 1;
+    private static final int ROOT_PATH_LENGTH = 1;
     /** Index of keyCertSign in the key usage bits (RFC 5280, 4.2.1.3). */
-    private static final int KEY_CERT_SIGN = 5;
+    private static final int KEY_CERT_SIGN_BIT = 5;
     private static final int SERIAL_BITS = 127;
 
     /** Creates key identifiers. All roots of a cluster have the same name, so clients need these to find the issuer. */
-    private static final X509ExtensionUtils KEY_IDS = keyIds();
+    private static final X509ExtensionUtils EXTENSION_UTILS = createExtensionUtils();
 
     private final RootCertificate root;
     private final PrivateKey key;
@@ -82,15 +82,15 @@ public final class CertificateAuthority {
         X500Name name = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, clusterId)
                 .addRDN(BCStyle.CN, ROOT_NAME).build();
         try {
-            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(name, serial(random),
-                    Date.from(now.minus(BACKDATED)), Date.from(now.plus(ROOT_LIFETIME)), name, keys.getPublic())
-                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(SUCCESSOR))
+            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(name, randomSerial(random),
+                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(now.plus(ROOT_LIFETIME)), name, keys.getPublic())
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(ROOT_PATH_LENGTH))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
-                    .addExtension(Extension.subjectKeyIdentifier, false, KEY_IDS.createSubjectKeyIdentifier(
+                    .addExtension(Extension.subjectKeyIdentifier, false, EXTENSION_UTILS.createSubjectKeyIdentifier(
                             SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded())));
-            return new CertificateAuthority(new RootCertificate(signed(builder, keys.getPrivate())), keys.getPrivate());
+            return new CertificateAuthority(new RootCertificate(sign(builder, keys.getPrivate())), keys.getPrivate());
         } catch (CertIOException e) {
-            throw unwritable(e);
+            throw encodingFailure(e);
         }
     }
 
@@ -122,19 +122,19 @@ public final class CertificateAuthority {
         X509Certificate certificate = authority.root.certificate();
         require(NodeKey.isAcceptable(certificate.getPublicKey()), "its key must be ECDSA on P-256");
         require(certificate.getBasicConstraints() >= 0, "it is not one of an authority (CA:TRUE)");
-        boolean[] uses = certificate.getKeyUsage();
-        require(uses == null || uses[KEY_CERT_SIGN], "its key may not sign certificates");
+        boolean[] keyUsage = certificate.getKeyUsage();
+        require(keyUsage == null || keyUsage[KEY_CERT_SIGN_BIT], "its key may not sign certificates");
         require(!now.isBefore(certificate.getNotBefore().toInstant()), "it is not valid yet");
-        require(!now.plus(LEAST_REST).isAfter(certificate.getNotAfter().toInstant()),
-                "it must be good for at least " + LEAST_REST.toDays() + " days");
+        require(!now.plus(MIN_REMAINING_VALIDITY).isAfter(certificate.getNotAfter().toInstant()),
+                "it must be good for at least " + MIN_REMAINING_VALIDITY.toDays() + " days");
         require(isSignedBy(certificate, certificate.getPublicKey()), "it is not self-signed");
-        require(authority.hasKeyOf(certificate), "the key is not that of the certificate");
+        require(authority.matchesKeyOf(certificate), "the key is not that of the certificate");
         return authority;
     }
 
-    private static void require(boolean condition, String objection) {
+    private static void require(boolean condition, String problem) {
         if (!condition) {
-            throw new IllegalArgumentException("root certificate: " + objection);
+            throw new IllegalArgumentException("root certificate: " + problem);
         }
     }
 
@@ -147,15 +147,15 @@ public final class CertificateAuthority {
         }
     }
 
-    private boolean hasKeyOf(X509Certificate certificate) {
+    private boolean matchesKeyOf(X509Certificate certificate) {
         try {
-            Signature signature = Signature.getInstance(SIGNATURE);
+            Signature signature = Signature.getInstance(SIGNATURE_ALGORITHM);
             signature.initSign(key);
             signature.update(certificate.getSignature());
-            byte[] signed = signature.sign();
+            byte[] signatureBytes = signature.sign();
             signature.initVerify(certificate.getPublicKey());
             signature.update(certificate.getSignature());
-            return signature.verify(signed);
+            return signature.verify(signatureBytes);
         } catch (GeneralSecurityException e) {
             return false;
         }
@@ -181,8 +181,8 @@ public final class CertificateAuthority {
      */
     public X509Certificate issue(PublicKey key, NodeIdentity node, ServerNames hosts, Duration lifetime,
             RandomGenerator random, Instant now) {
-        return issue(key, new CertificateSubject(node.nodeId(), node.role().unit(), node.clusterId()), purposes(node.role()),
-                names(node, hosts), lifetime, random, now);
+        return issue(key, new CertificateSubject(node.nodeId(), node.role().unit(), node.clusterId()), extendedKeyUsage(node.role()),
+                subjectAltNames(node, hosts), lifetime, random, now);
     }
 
     /** Issues a node certificate with the maximum lifetime and no host names. */
@@ -212,39 +212,39 @@ public final class CertificateAuthority {
      * @param random the source of the serial number
      * @param now wall-clock time
      */
-    public OutgoingRoot standBehind(RootCertificate successor, RandomGenerator random, Instant now) {
+    public OutgoingRoot crossSign(RootCertificate successor, RandomGenerator random, Instant now) {
         X509Certificate next = successor.certificate();
-        Instant end = end(next.getNotAfter().toInstant(), now);
+        Instant notAfter = capExpiry(next.getNotAfter().toInstant(), now);
         try {
-            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(name(root.certificate()), serial(random),
-                    Date.from(now.minus(BACKDATED)), Date.from(end), name(next), next.getPublicKey())
+            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),
+                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(notAfter), subjectName(next), next.getPublicKey())
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign))
-                    .addExtension(Extension.subjectKeyIdentifier, false, keyId(next))
-                    .addExtension(Extension.authorityKeyIdentifier, false, signer());
-            return new OutgoingRoot(root, signed(builder, key));
+                    .addExtension(Extension.subjectKeyIdentifier, false, subjectKeyId(next))
+                    .addExtension(Extension.authorityKeyIdentifier, false, authorityKeyId());
+            return new OutgoingRoot(root, sign(builder, key));
         } catch (CertIOException e) {
-            throw unwritable(e);
+            throw encodingFailure(e);
         }
     }
 
-    private X509Certificate issue(PublicKey key, CertificateSubject holder, ExtendedKeyUsage purposes, GeneralNames names,
+    private X509Certificate issue(PublicKey key, CertificateSubject holder, ExtendedKeyUsage extendedKeyUsage, GeneralNames subjectAltNames,
             Duration lifetime, RandomGenerator random, Instant now) {
         X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, holder.organisation())
                 .addRDN(BCStyle.OU, holder.unit())
                 .addRDN(BCStyle.CN, holder.name())
                 .build();
         try {
-            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(name(root.certificate()), serial(random),
-                    Date.from(now.minus(BACKDATED)), Date.from(end(now.plus(lifetime), now)), subject, key)
+            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),
+                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(capExpiry(now.plus(lifetime), now)), subject, key)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
-                    .addExtension(Extension.extendedKeyUsage, false, purposes)
-                    .addExtension(Extension.subjectAlternativeName, false, names)
-                    .addExtension(Extension.authorityKeyIdentifier, false, signer());
-            return signed(builder, this.key);
+                    .addExtension(Extension.extendedKeyUsage, false, extendedKeyUsage)
+                    .addExtension(Extension.subjectAlternativeName, false, subjectAltNames)
+                    .addExtension(Extension.authorityKeyIdentifier, false, authorityKeyId());
+            return sign(builder, this.key);
         } catch (CertIOException e) {
-            throw unwritable(e);
+            throw encodingFailure(e);
         }
     }
 
@@ -253,12 +253,12 @@ public final class CertificateAuthority {
      * the root was created. Nodes ignore the root's dates, and they need valid certificates to carry out the rotation
      * that replaces it.
      */
-    private Instant end(Instant wanted, Instant now) {
-        Instant rootEnd = root.certificate().getNotAfter().toInstant();
-        return wanted.isBefore(rootEnd) || rootEnd.isBefore(now) ? wanted : rootEnd;
+    private Instant capExpiry(Instant requested, Instant now) {
+        Instant rootExpiry = root.certificate().getNotAfter().toInstant();
+        return requested.isBefore(rootExpiry) || rootExpiry.isBefore(now) ? requested : rootExpiry;
     }
 
-    private static ExtendedKeyUsage purposes(NodeRole role) {
+    private static ExtendedKeyUsage extendedKeyUsage(NodeRole role) {
         return switch (role) {
             case WORKER -> new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth);
             case MANAGER -> new ExtendedKeyUsage(
@@ -266,7 +266,7 @@ public final class CertificateAuthority {
         };
     }
 
-    private static GeneralNames names(NodeIdentity node, ServerNames hosts) {
+    private static GeneralNames subjectAltNames(NodeIdentity node, ServerNames hosts) {
         return new GeneralNames(Stream.concat(
                 Stream.of(node.role().unit(), node.nodeId()).map(name -> new GeneralName(GeneralName.dNSName, name)),
                 node.role() == NodeRole.MANAGER ? hosts.encoded() : Stream.empty()).toArray(GeneralName[]::new));
@@ -276,23 +276,23 @@ public final class CertificateAuthority {
      * Returns the authority key identifier. Without it the cross-certificate of the next root, which has the same name,
      * would appear to be self-signed.
      */
-    private AuthorityKeyIdentifier signer() {
-        return new AuthorityKeyIdentifier(keyId(root.certificate()).getKeyIdentifier());
+    private AuthorityKeyIdentifier authorityKeyId() {
+        return new AuthorityKeyIdentifier(subjectKeyId(root.certificate()).getKeyIdentifier());
     }
 
-    private static X500Name name(X509Certificate root) {
+    private static X500Name subjectName(X509Certificate root) {
         return X500Name.getInstance(root.getSubjectX500Principal().getEncoded());
     }
 
     /** Returns the root's subject key identifier, or derives one as {@link #create} does if the root has none. */
-    private static SubjectKeyIdentifier keyId(X509Certificate root) {
-        byte[] own = root.getExtensionValue(Extension.subjectKeyIdentifier.getId());
-        return own == null
-                ? KEY_IDS.createSubjectKeyIdentifier(SubjectPublicKeyInfo.getInstance(root.getPublicKey().getEncoded()))
-                : SubjectKeyIdentifier.getInstance(ASN1OctetString.getInstance(own).getOctets());
+    private static SubjectKeyIdentifier subjectKeyId(X509Certificate root) {
+        byte[] extension = root.getExtensionValue(Extension.subjectKeyIdentifier.getId());
+        return extension == null
+                ? EXTENSION_UTILS.createSubjectKeyIdentifier(SubjectPublicKeyInfo.getInstance(root.getPublicKey().getEncoded()))
+                : SubjectKeyIdentifier.getInstance(ASN1OctetString.getInstance(extension).getOctets());
     }
 
-    private static X509ExtensionUtils keyIds() {
+    private static X509ExtensionUtils createExtensionUtils() {
         try {
             return new JcaX509ExtensionUtils();
         } catch (NoSuchAlgorithmException e) {
@@ -300,20 +300,20 @@ public final class CertificateAuthority {
         }
     }
 
-    private static IllegalStateException unwritable(CertIOException e) {
+    private static IllegalStateException encodingFailure(CertIOException e) {
         return new IllegalStateException("a certificate's extensions can't be written", e);
     }
 
-    private static X509Certificate signed(X509v3CertificateBuilder builder, PrivateKey key) {
+    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
         try {
             return new JcaX509CertificateConverter()
-                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(key)));
+                    .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE_ALGORITHM).build(key)));
         } catch (OperatorCreationException | CertificateException e) {
             throw new IllegalStateException("a certificate can't be signed", e);
         }
     }
 
-    private static BigInteger serial(RandomGenerator random) {
+    private static BigInteger randomSerial(RandomGenerator random) {
         byte[] bytes = new byte[SERIAL_BITS / 8 + 1];
         random.nextBytes(bytes);
         return new BigInteger(1, bytes).clearBit(SERIAL_BITS).setBit(0);

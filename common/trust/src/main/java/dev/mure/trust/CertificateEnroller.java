@@ -19,7 +19,7 @@ public final class CertificateEnroller {
          * @param request a DER-encoded {@link CertificateRequest}; a retry sends the same request
          * @throws IOException with a one-line reason if no certificate was issued
          */
-        Signed sign(byte[] request) throws IOException, InterruptedException;
+        IssuedCertificate sign(byte[] request) throws IOException, InterruptedException;
     }
 
     /**
@@ -28,7 +28,7 @@ public final class CertificateEnroller {
      * @param root the CA that signed the certificate
      * @param outgoing the root being replaced, during a root rotation
      */
-    public record Signed(X509Certificate certificate, RootCertificate root, Optional<OutgoingRoot> outgoing) {
+    public record IssuedCertificate(X509Certificate certificate, RootCertificate root, Optional<OutgoingRoot> outgoing) {
 
         /**
          * Parses the DER-encoded parts of a response.
@@ -37,10 +37,10 @@ public final class CertificateEnroller {
          *     is no outgoing root
          * @throws IOException if a part is not a certificate
          */
-        public static Signed parse(byte[] certificate, byte[] root, byte[] outgoingRoot, byte[] crossCertificate)
+        public static IssuedCertificate parse(byte[] certificate, byte[] root, byte[] outgoingRoot, byte[] crossCertificate)
                 throws IOException {
             try {
-                return new Signed(Certificates.parse(certificate), RootCertificate.parse(root),
+                return new IssuedCertificate(Certificates.parse(certificate), RootCertificate.parse(root),
                         outgoingRoot.length == 0
                                 ? Optional.empty()
                                 : Optional.of(OutgoingRoot.parse(outgoingRoot, crossCertificate)));
@@ -51,7 +51,7 @@ public final class CertificateEnroller {
     }
 
     /** Confirms to the cluster that a certificate is in use. Abstracts the connection to a manager. */
-    public interface Listener {
+    public interface Confirmer {
 
         /**
          * Sends the confirmation. Idempotent.
@@ -59,7 +59,7 @@ public final class CertificateEnroller {
          * @param root the issuer of the certificate that the node presents from now on
          * @throws IOException with a one-line reason if the confirmation was not recorded
          */
-        void inUse(RootCertificate root) throws IOException, InterruptedException;
+        void confirmInUse(RootCertificate root) throws IOException, InterruptedException;
     }
 
     private final CredentialFile file;
@@ -73,8 +73,8 @@ public final class CertificateEnroller {
      *
      * @throws IOException if no certificate was issued, or the certificate is not from the token's cluster
      */
-    public Credentials first(JoinToken token, Signer signer) throws IOException, InterruptedException {
-        return byToken(token, file.requestKeys(), signer);
+    public Credentials enroll(JoinToken token, Signer signer) throws IOException, InterruptedException {
+        return enrollWithToken(token, file.getOrCreateRequestKeys(), signer);
     }
 
     /**
@@ -83,15 +83,15 @@ public final class CertificateEnroller {
      *
      * @throws IOException as for {@link #enroll}
      */
-    public Credentials anew(JoinToken token, Credentials expired, Signer signer)
+    public Credentials reenroll(JoinToken token, Credentials expired, Signer signer)
             throws IOException, InterruptedException {
-        return byToken(token, new KeyPair(expired.certificate().getPublicKey(), expired.key()), signer);
+        return enrollWithToken(token, new KeyPair(expired.certificate().getPublicKey(), expired.key()), signer);
     }
 
-    private Credentials byToken(JoinToken token, KeyPair keys, Signer signer)
+    private Credentials enrollWithToken(JoinToken token, KeyPair keys, Signer signer)
             throws IOException, InterruptedException {
-        Credentials credentials = credentials(keys, signer);
-        if (credentials.trusted().stream().noneMatch(token::pins)) {
+        Credentials credentials = requestCredentials(keys, signer);
+        if (credentials.trustedRoots().stream().noneMatch(token::pins)) {
             throw new IOException(new WrongAuthorityException());
         }
         file.write(credentials);
@@ -103,8 +103,8 @@ public final class CertificateEnroller {
      *
      * @throws IOException if no certificate was issued, or the certificate is for another node or cluster
      */
-    public Credentials next(Credentials present, Signer signer) throws IOException, InterruptedException {
-        return next(present, file.requestKeys(), signer);
+    public Credentials renew(Credentials current, Signer signer) throws IOException, InterruptedException {
+        return renew(current, file.getOrCreateRequestKeys(), signer);
     }
 
     /**
@@ -114,35 +114,35 @@ public final class CertificateEnroller {
      * @throws UnknownKeyException if the cluster recognizes neither key
      * @throws IOException as for {@link #renew}
      */
-    public Credentials again(Credentials present, Signer signer) throws IOException, InterruptedException {
+    public Credentials reissue(Credentials current, Signer signer) throws IOException, InterruptedException {
         try {
-            return next(present, new KeyPair(present.certificate().getPublicKey(), present.key()), signer);
+            return renew(current, new KeyPair(current.certificate().getPublicKey(), current.key()), signer);
         } catch (UnknownKeyException e) {
-            Optional<KeyPair> asked = file.askedKeys();
-            if (asked.isEmpty()) {
+            Optional<KeyPair> pending = file.pendingKeys();
+            if (pending.isEmpty()) {
                 throw e;
             }
-            return next(present, asked.get(), signer);
+            return renew(current, pending.get(), signer);
         }
     }
 
-    private Credentials next(Credentials present, KeyPair keys, Signer signer)
+    private Credentials renew(Credentials current, KeyPair keys, Signer signer)
             throws IOException, InterruptedException {
-        Credentials credentials = credentials(keys, signer);
-        if (!credentials.identity().nodeId().equals(present.identity().nodeId())
-                || !credentials.identity().clusterId().equals(present.identity().clusterId())
-                || Collections.disjoint(credentials.trusted(), present.trusted())) {
+        Credentials credentials = requestCredentials(keys, signer);
+        if (!credentials.identity().nodeId().equals(current.identity().nodeId())
+                || !credentials.identity().clusterId().equals(current.identity().clusterId())
+                || Collections.disjoint(credentials.trustedRoots(), current.trustedRoots())) {
             throw new IOException("the new certificate is of another node or cluster: " + credentials.identity());
         }
         file.write(credentials);
         return credentials;
     }
 
-    private Credentials credentials(KeyPair keys, Signer signer) throws IOException, InterruptedException {
-        Signed signed = signer.sign(CertificateRequest.encoded(keys, file.hosts()));
+    private Credentials requestCredentials(KeyPair keys, Signer signer) throws IOException, InterruptedException {
+        IssuedCertificate issued = signer.sign(CertificateRequest.encode(keys, file.hosts()));
         try {
             Credentials credentials =
-                    Credentials.of(keys.getPrivate(), signed.certificate(), signed.root(), signed.outgoing());
+                    Credentials.of(keys.getPrivate(), issued.certificate(), issued.root(), issued.outgoing());
             if (!credentials.certificate().getPublicKey().equals(keys.getPublic())) {
                 throw new CertificateException("it is for another key");
             }

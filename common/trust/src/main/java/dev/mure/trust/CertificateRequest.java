@@ -36,7 +36,7 @@ public final class CertificateRequest {
     }
 
     /** Builds the DER-encoded request for a key pair. Managers of older versions ignore the names. */
-    static byte[] encoded(KeyPair keys, ServerNames names) {
+    static byte[] encode(KeyPair keys, ServerNames names) {
         try {
             PKCS10CertificationRequestBuilder request =
                     new JcaPKCS10CertificationRequestBuilder(new X500Principal("CN=node"), keys.getPublic());
@@ -46,7 +46,7 @@ public final class CertificateRequest {
                                 new GeneralNames(names.encoded().toArray(GeneralName[]::new)))));
             }
             return request
-                    .build(new JcaContentSignerBuilder(CertificateAuthority.SIGNATURE).build(keys.getPrivate()))
+                    .build(new JcaContentSignerBuilder(CertificateAuthority.SIGNATURE_ALGORITHM).build(keys.getPrivate()))
                     .getEncoded();
         } catch (OperatorCreationException | IOException e) {
             throw new IllegalStateException("a key of our own can't sign", e);
@@ -79,10 +79,10 @@ public final class CertificateRequest {
     }
 
     private static ServerNames names(PKCS10CertificationRequest request) {
-        Extensions wanted = request.getRequestedExtensions();
-        GeneralNames names = wanted == null
+        Extensions extensions = request.getRequestedExtensions();
+        GeneralNames names = extensions == null
                 ? null
-                : GeneralNames.fromExtensions(wanted, Extension.subjectAlternativeName);
+                : GeneralNames.fromExtensions(extensions, Extension.subjectAlternativeName);
         return names == null ? ServerNames.NONE : ServerNames.parse(names);
     }
 

@@ -35,12 +35,12 @@ public final class Certificates {
     }
 
     /** True if the time is within the certificate's validity period. */
-    static boolean isGood(X509Certificate certificate, Instant time) {
+    static boolean isValidAt(X509Certificate certificate, Instant time) {
         return !time.isBefore(certificate.getNotBefore().toInstant())
                 && !time.isAfter(certificate.getNotAfter().toInstant());
     }
 
-    static String dates(X509Certificate certificate) {
+    static String formatValidity(X509Certificate certificate) {
         return certificate.getNotBefore().toInstant() + " to " + certificate.getNotAfter().toInstant();
     }
 

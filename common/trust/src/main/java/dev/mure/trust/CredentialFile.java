@@ -27,13 +27,13 @@ public final class CredentialFile {
 
     private static final String DIRECTORY = "certificates";
 
-    private final DataDirectory node;
+    private final DataDirectory dataDirectory;
     private final Path directory;
 
     /** Creates the store for a data directory without reading anything. */
-    public CredentialFile(DataDirectory node) {
-        this.node = node;
-        directory = node.resolve(DIRECTORY);
+    public CredentialFile(DataDirectory dataDirectory) {
+        this.dataDirectory = dataDirectory;
+        directory = dataDirectory.resolve(DIRECTORY);
     }
 
     /** Returns the path of the credentials, for messages. */
@@ -50,13 +50,13 @@ public final class CredentialFile {
         if (!Files.exists(path())) {
             return Optional.empty();
         }
-        String text = Files.readString(path());
+        String pem = Files.readString(path());
         try {
-            List<byte[]> certificates = Pem.blocks(Pem.CERTIFICATE, text, 2);
+            List<byte[]> certificates = Pem.decodeAll(Pem.CERTIFICATE, pem, 2);
             Optional<OutgoingRoot> outgoing = certificates.size() < 4
                     ? Optional.empty()
                     : Optional.of(OutgoingRoot.parse(certificates.get(2), certificates.get(3)));
-            return Optional.of(Credentials.of(NodeKey.parse(Pem.blocks(Pem.PRIVATE_KEY, text, 1).getFirst()),
+            return Optional.of(Credentials.of(NodeKey.parse(Pem.decodeAll(Pem.PRIVATE_KEY, pem, 1).getFirst()),
                     Certificates.parse(certificates.get(0)), RootCertificate.parse(certificates.get(1)), outgoing));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(path() + " is damaged (" + e.getMessage()
@@ -66,20 +66,20 @@ public final class CredentialFile {
 
     /** Stores the credentials durably, and deletes the key of the pending request. */
     public void write(Credentials credentials) throws IOException {
-        Path _ = node.privateDirectory(DIRECTORY);
-        replacedRoots().add(read().map(Credentials::trusted)
+        Path _ = dataDirectory.privateDirectory(DIRECTORY);
+        replacedRoots().add(read().map(Credentials::trustedRoots)
                 .orElse(List.of())
                 .stream()
-                .filter(root -> !credentials.trusted().contains(root))
+                .filter(root -> !credentials.trustedRoots().contains(root))
                 .toList());
-        StringBuilder text = new StringBuilder(Pem.block(Pem.PRIVATE_KEY, credentials.key().getEncoded()))
-                .append(Pem.block(Pem.CERTIFICATE, Certificates.encoded(credentials.certificate())))
-                .append(Pem.block(Pem.CERTIFICATE, credentials.root().encoded()));
+        StringBuilder pem = new StringBuilder(Pem.encode(Pem.PRIVATE_KEY, credentials.key().getEncoded()))
+                .append(Pem.encode(Pem.CERTIFICATE, Certificates.encoded(credentials.certificate())))
+                .append(Pem.encode(Pem.CERTIFICATE, credentials.root().encoded()));
         credentials.outgoing()
-                .ifPresent(before -> text.append(Pem.block(Pem.CERTIFICATE, before.root().encoded()))
-                        .append(Pem.block(Pem.CERTIFICATE, Certificates.encoded(before.cross()))));
-        DurableFile.replace(path(), text.toString());
-        Files.deleteIfExists(request());
+                .ifPresent(outgoing -> pem.append(Pem.encode(Pem.CERTIFICATE, outgoing.root().encoded()))
+                        .append(Pem.encode(Pem.CERTIFICATE, Certificates.encoded(outgoing.crossCertificate()))));
+        DurableFile.replace(path(), pem.toString());
+        Files.deleteIfExists(requestFile());
     }
 
     /**
@@ -88,8 +88,8 @@ public final class CredentialFile {
      * has been rotated since.
      */
     public boolean isOutdatedBy(JoinToken token) throws IOException {
-        Optional<Credentials> present = read();
-        return present.isPresent() && present.get().trusted().stream().noneMatch(token::pins)
+        Optional<Credentials> current = read();
+        return current.isPresent() && current.get().trustedRoots().stream().noneMatch(token::pins)
                 && !replacedRoots().isPinnedBy(token);
     }
 
@@ -103,7 +103,7 @@ public final class CredentialFile {
     /** Stores the names for the next certificate request. */
     public void writeHosts(ServerNames hosts) throws IOException {
         if (!hosts.equals(hosts())) {
-            Path _ = node.privateDirectory(DIRECTORY);
+            Path _ = dataDirectory.privateDirectory(DIRECTORY);
             DurableFile.replace(hostsFile(),
                     hosts.all().stream().sorted().map(host -> host + '\n').collect(Collectors.joining()));
         }
@@ -117,38 +117,38 @@ public final class CredentialFile {
     public void delete() throws IOException {
         Files.deleteIfExists(hostsFile());
         Files.deleteIfExists(replacedRoots().file());
-        Files.deleteIfExists(request());
+        Files.deleteIfExists(requestFile());
         Files.deleteIfExists(path());
     }
 
     /** Returns the keys of the pending request; empty if there is none. */
-    Optional<KeyPair> askedKeys() throws IOException {
-        if (!Files.exists(request())) {
+    Optional<KeyPair> pendingKeys() throws IOException {
+        if (!Files.exists(requestFile())) {
             return Optional.empty();
         }
         try {
-            String text = Files.readString(request());
+            String pem = Files.readString(requestFile());
             return Optional.of(new KeyPair(
                     KeyFactory.getInstance("EC")
-                            .generatePublic(new X509EncodedKeySpec(Pem.blocks(Pem.PUBLIC_KEY, text, 1).getFirst())),
-                    NodeKey.parse(Pem.blocks(Pem.PRIVATE_KEY, text, 1).getFirst())));
+                            .generatePublic(new X509EncodedKeySpec(Pem.decodeAll(Pem.PUBLIC_KEY, pem, 1).getFirst())),
+                    NodeKey.parse(Pem.decodeAll(Pem.PRIVATE_KEY, pem, 1).getFirst())));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(request() + " is damaged (" + e.getMessage() + "): delete it", e);
+            throw new IOException(requestFile() + " is damaged (" + e.getMessage() + "): delete it", e);
         }
     }
 
     /**
      * Returns the keys for a certificate request: the pending request's, otherwise a newly generated and stored pair.
      */
-    KeyPair requestKeys() throws IOException {
-        Path _ = node.privateDirectory(DIRECTORY);
-        Optional<KeyPair> asked = askedKeys();
-        if (asked.isPresent()) {
-            return asked.get();
+    KeyPair getOrCreateRequestKeys() throws IOException {
+        Path _ = dataDirectory.privateDirectory(DIRECTORY);
+        Optional<KeyPair> pending = pendingKeys();
+        if (pending.isPresent()) {
+            return pending.get();
         }
         KeyPair keys = NodeKey.generate();
-        DurableFile.replace(request(), Pem.block(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded())
-                + Pem.block(Pem.PUBLIC_KEY, keys.getPublic().getEncoded()));
+        DurableFile.replace(requestFile(), Pem.encode(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded())
+                + Pem.encode(Pem.PUBLIC_KEY, keys.getPublic().getEncoded()));
         return keys;
     }
 
@@ -156,7 +156,7 @@ public final class CredentialFile {
         return new ReplacedRoots(directory.resolve("replaced-roots"));
     }
 
-    private Path request() {
+    private Path requestFile() {
         return directory.resolve("request.pem");
     }
 }

@@ -28,32 +28,32 @@ public final class CredentialRenewal {
     private static final Logger log = LoggerFactory.getLogger(CredentialRenewal.class);
 
     /** Interval between checks of the data directory. Bounds the effect of a clock step or a long suspend. */
-    private static final Duration LOOK = Duration.ofSeconds(5);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
     /** Retry delay while the certificate differs from the desired credentials or is not valid. */
-    private static final Duration SOON = Duration.ofMillis(500);
+    private static final Duration URGENT_RETRY_DELAY = Duration.ofMillis(500);
     /** Retry delay for problems that only an operator can fix. */
-    private static final Duration RARELY = Duration.ofMinutes(1);
+    private static final Duration SLOW_RETRY_DELAY = Duration.ofMinutes(1);
     /**
      * Limits the backoff between failed confirmations, which starts at {@link #URGENT_RETRY_DELAY}, to about a minute.
      */
-    private static final int DOUBLINGS = 7;
+    private static final int MAX_BACKOFF_DOUBLINGS = 7;
 
     private final DataDirectory directory;
     private final CredentialFile file;
     private final NodeTls tls;
     private final CertificateEnroller.Signer signer;
     private final CertificateEnroller.Signer signerByKey;
-    private final CertificateEnroller.Listener listener;
+    private final CertificateEnroller.Confirmer confirmer;
     private final RandomGenerator random;
-    private final CompletableFuture<String> disowned = new CompletableFuture<>();
-    private double chance;
+    private final CompletableFuture<String> keyRejected = new CompletableFuture<>();
+    private double jitter;
     private int failures;
-    private int unheard;
-    private Instant notBefore = Instant.MIN;
-    private int unnamed;
-    private Instant namesNotBefore = Instant.MIN;
-    private final Semaphore news = new Semaphore(0);
-    private final AtomicReference<Optional<DesiredCredentials>> wanted = new AtomicReference<>(Optional.empty());
+    private int confirmationFailures;
+    private Instant retryAt = Instant.MIN;
+    private int missingNamesAttempts;
+    private Instant namesRetryAt = Instant.MIN;
+    private final Semaphore wakeUps = new Semaphore(0);
+    private final AtomicReference<Optional<DesiredCredentials>> desired = new AtomicReference<>(Optional.empty());
 
     /**
      * Creates a renewal loop for the credentials that {@code tls} uses.
@@ -63,113 +63,113 @@ public final class CredentialRenewal {
      * @param confirmer reports the root in use when the cluster's record of it is stale
      */
     public CredentialRenewal(DataDirectory directory, NodeTls tls, CertificateEnroller.Signer signer, CertificateEnroller.Signer signerByKey,
-            CertificateEnroller.Listener listener, RandomGenerator random) {
+            CertificateEnroller.Confirmer confirmer, RandomGenerator random) {
         this.directory = directory;
         this.file = new CredentialFile(directory);
         this.tls = tls;
         this.signer = signer;
         this.signerByKey = signerByKey;
-        this.listener = listener;
+        this.confirmer = confirmer;
         this.random = random;
-        chance = random.nextDouble();
+        jitter = random.nextDouble();
     }
 
     /** Runs until the thread is interrupted. */
     public void run() throws InterruptedException {
         while (true) {
-            boolean _ = news.tryAcquire(step(Instant.now()).toMillis(), TimeUnit.MILLISECONDS);
-            news.drainPermits();
+            boolean _ = wakeUps.tryAcquire(step(Instant.now()).toMillis(), TimeUnit.MILLISECONDS);
+            wakeUps.drainPermits();
         }
     }
 
     /** Sets the desired credentials and wakes the loop. */
-    public void want(DesiredCredentials standing) {
-        wanted.set(Optional.of(standing));
-        news.release();
+    public void setDesired(DesiredCredentials target) {
+        desired.set(Optional.of(target));
+        wakeUps.release();
     }
 
     /**
      * Returns a future that completes with a one-line reason when the cluster rejects a new certificate for this node's
      * key.
      */
-    public CompletableFuture<String> disowned() {
-        return disowned;
+    public CompletableFuture<String> keyRejected() {
+        return keyRejected;
     }
 
-    private boolean isGood(Instant now) {
-        return tls.credentials().isGood(now);
+    private boolean isValidAt(Instant now) {
+        return tls.credentials().isValidAt(now);
     }
 
-    private boolean isAsWanted() {
-        return wanted.get().filter(standing -> !standing.fits(tls.credentials())).isEmpty();
+    private boolean matchesDesired() {
+        return desired.get().filter(target -> !target.isSatisfiedBy(tls.credentials())).isEmpty();
     }
 
-    private Optional<RootStatus> root() {
-        return wanted.get().flatMap(DesiredCredentials::root);
+    private Optional<RootStatus> rootStatus() {
+        return desired.get().flatMap(DesiredCredentials::root);
     }
 
-    private boolean trustsTooMuch() {
-        return root().filter(root -> root.ends(tls.credentials())).isPresent();
+    private boolean shouldDropOutgoingRoot() {
+        return rootStatus().filter(root -> root.shouldDropOutgoingRoot(tls.credentials())).isPresent();
     }
 
-    private boolean isUntold() {
-        return root().filter(root -> root.lags(tls.credentials())).isPresent();
+    private boolean needsConfirmation() {
+        return rootStatus().filter(root -> root.needsConfirmation(tls.credentials())).isPresent();
     }
 
     /** Performs any work that is due, and returns the delay until the next check. */
     Duration step(Instant now) throws InterruptedException {
         try {
-            adoptWhatIsThere();
-            Instant due = RenewalTime.of(tls.credentials().certificate(), chance);
-            if ((!now.isBefore(due) || !isAsWanted() || !isGood(now) || (lacksNames() && !isAhead(namesNotBefore, now)))
-                    && !isAhead(notBefore, now)) {
+            reloadFromDisk();
+            Instant due = RenewalTime.of(tls.credentials().certificate(), jitter);
+            if ((!now.isBefore(due) || !matchesDesired() || !isValidAt(now) || (lacksNames() && !isBackingOff(namesRetryAt, now)))
+                    && !isBackingOff(retryAt, now)) {
                 renew(now);
             }
-            if (trustsTooMuch()) {
+            if (shouldDropOutgoingRoot()) {
                 dropOutgoingRoot();
             }
-            if (isUntold()) {
-                tell();
+            if (needsConfirmation()) {
+                confirmRoot();
             }
         } catch (UnknownKeyException e) {
-            notBefore = now.plus(RARELY);
-            log.warn("The certificate, good from {}, can't be renewed: {}", tls.credentials().dates(), e.getMessage());
-            boolean _ = disowned.complete(e.getMessage());
+            retryAt = now.plus(SLOW_RETRY_DELAY);
+            log.warn("The certificate, good from {}, can't be renewed: {}", tls.credentials().formatValidity(), e.getMessage());
+            boolean _ = keyRejected.complete(e.getMessage());
         } catch (IOException e) {
             failures++;
-            boolean urgent = !isAsWanted() || !isGood(now);
-            notBefore = now.plus(urgent ? SOON : RenewalTime.retry(failures));
+            boolean urgent = !matchesDesired() || !isValidAt(now);
+            retryAt = now.plus(urgent ? URGENT_RETRY_DELAY : RenewalTime.retryDelay(failures));
             // Urgent renewals are retried twice a second, so only warn when the failure count is a power of two.
             Level level = !urgent || Integer.bitCount(failures) == 1 ? Level.WARN : Level.DEBUG;
             log.atLevel(level).log("The certificate, good from {}, is not renewed yet: {}",
-                    tls.credentials().dates(), e.getMessage());
+                    tls.credentials().formatValidity(), e.getMessage());
         }
-        return pause(now);
+        return nextDelay(now);
     }
 
     /**
      * True if the deadline has not passed. A deadline beyond the maximum backoff came from a wrong clock and is
      * ignored.
      */
-    private static boolean isAhead(Instant end, Instant now) {
-        return now.isBefore(end) && !end.isAfter(now.plus(RenewalTime.LONGEST_RETRY));
+    private static boolean isBackingOff(Instant deadline, Instant now) {
+        return now.isBefore(deadline) && !deadline.isAfter(now.plus(RenewalTime.MAX_RETRY_DELAY));
     }
 
     private boolean lacksNames() throws IOException {
-        return !tls.credentials().isFoundAt(file.hosts());
+        return !tls.credentials().coversHosts(file.hosts());
     }
 
-    private Duration pause(Instant now) {
-        if (!isAsWanted() || trustsTooMuch()) {
-            return SOON;
+    private Duration nextDelay(Instant now) {
+        if (!matchesDesired() || shouldDropOutgoingRoot()) {
+            return URGENT_RETRY_DELAY;
         }
-        Duration longest = isUntold() ? SOON.multipliedBy(1L << Math.min(unheard, DOUBLINGS)) : LOOK;
-        Instant next = isGood(now) ? RenewalTime.of(tls.credentials().certificate(), chance) : now.plus(SOON);
-        Duration until = Duration.between(now, next.isBefore(notBefore) ? notBefore : next);
-        return until.compareTo(longest) > 0 || until.isNegative() || until.isZero() ? longest : until;
+        Duration maxDelay = needsConfirmation() ? URGENT_RETRY_DELAY.multipliedBy(1L << Math.min(confirmationFailures, MAX_BACKOFF_DOUBLINGS)) : POLL_INTERVAL;
+        Instant next = isValidAt(now) ? RenewalTime.of(tls.credentials().certificate(), jitter) : now.plus(URGENT_RETRY_DELAY);
+        Duration delay = Duration.between(now, next.isBefore(retryAt) ? retryAt : next);
+        return delay.compareTo(maxDelay) > 0 || delay.isNegative() || delay.isZero() ? maxDelay : delay;
     }
 
-    private void adoptWhatIsThere() throws IOException {
+    private void reloadFromDisk() throws IOException {
         Optional<Credentials> onDisk = file.read();
         if (onDisk.isPresent()
                 && !onDisk.get().equals(tls.credentials())) {
@@ -183,13 +183,13 @@ public final class CredentialRenewal {
             return;
         }
         try (Channel _ = lock.get().acquiredBy()) {
-            Credentials before = tls.credentials();
-            adoptWhatIsThere();
-            if (tls.credentials().equals(before)) {
-                CertificateEnroller enrolment = new CertificateEnroller(file);
-                adopt(before.isGood(now) ? enrolment.next(before, signer) : enrolment.again(before, signerByKey));
-                requireSameTime(now);
-                noteNames(now);
+            Credentials previous = tls.credentials();
+            reloadFromDisk();
+            if (tls.credentials().equals(previous)) {
+                CertificateEnroller enroller = new CertificateEnroller(file);
+                adopt(previous.isValidAt(now) ? enroller.renew(previous, signer) : enroller.reissue(previous, signerByKey));
+                checkClockSkew(now);
+                backOffIfNamesMissing(now);
             }
         }
     }
@@ -198,10 +198,10 @@ public final class CredentialRenewal {
      * Backs off if host names are still missing: a leader of an older version signs none, but the next leader may be
      * newer.
      */
-    private void noteNames(Instant now) throws IOException {
+    private void backOffIfNamesMissing(Instant now) throws IOException {
         if (lacksNames()) {
-            unnamed++;
-            namesNotBefore = now.plus(RenewalTime.retry(unnamed));
+            missingNamesAttempts++;
+            namesRetryAt = now.plus(RenewalTime.retryDelay(missingNamesAttempts));
         }
     }
 
@@ -211,45 +211,45 @@ public final class CredentialRenewal {
             return;
         }
         try (Channel _ = lock.get().acquiredBy()) {
-            adoptWhatIsThere();
-            Credentials without = tls.credentials().withoutOutgoingRoot();
-            file.write(without);
-            adopt(without);
+            reloadFromDisk();
+            Credentials updated = tls.credentials().withoutOutgoingRoot();
+            file.write(updated);
+            adopt(updated);
         }
     }
 
-    private void tell() throws InterruptedException {
-        Optional<DesiredCredentials> answered = wanted.get();
+    private void confirmRoot() throws InterruptedException {
+        Optional<DesiredCredentials> snapshot = desired.get();
         Credentials credentials = tls.credentials();
         try {
-            listener.inUse(credentials.root());
-            unheard = 0;
-            wanted.compareAndSet(answered, answered.map(standing -> standing.knowing(credentials)));
+            confirmer.confirmInUse(credentials.root());
+            confirmationFailures = 0;
+            desired.compareAndSet(snapshot, snapshot.map(target -> target.withConfirmedRoot(credentials)));
         } catch (IOException e) {
-            unheard++;
+            confirmationFailures++;
             log.debug("The cluster does not know yet which root is behind this node's certificate: {}", e.getMessage());
         }
     }
 
     private void adopt(Credentials credentials) {
-        Credentials before = tls.credentials();
+        Credentials previous = tls.credentials();
         tls.adopt(credentials);
-        if (credentials.certificate().equals(before.certificate())) {
+        if (credentials.certificate().equals(previous.certificate())) {
             log.info("The cluster's root before the present one is trusted no more");
             return;
         }
-        chance = random.nextDouble();
+        jitter = random.nextDouble();
         failures = 0;
-        notBefore = Instant.MIN;
-        log.info("A new certificate is in use, good until {}", credentials.end());
+        retryAt = Instant.MIN;
+        log.info("A new certificate is in use, good until {}", credentials.expiresAt());
     }
 
-    private void requireSameTime(Instant now) {
-        if (!isGood(now)) {
-            notBefore = now.plus(RARELY);
+    private void checkClockSkew(Instant now) {
+        if (!isValidAt(now)) {
+            retryAt = now.plus(SLOW_RETRY_DELAY);
             log.warn(
                     "The new certificate is good from {}, and here it is {}: set the clocks of this node and of the managers",
-                    tls.credentials().dates(), now);
+                    tls.credentials().formatValidity(), now);
         }
     }
 }

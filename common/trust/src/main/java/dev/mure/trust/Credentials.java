@@ -41,13 +41,13 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
             Optional<OutgoingRoot> outgoing) throws CertificateException {
         TrustChain.requireSignedBy(root, certificate);
         if (outgoing.isPresent()) {
-            outgoing.get().requireBehind(root);
+            outgoing.get().requireCrossSigned(root);
         }
         return new Credentials(key, certificate, root, outgoing, NodeIdentity.of(certificate));
     }
 
     /** Creates the credentials of a cluster's first manager, which issues its own certificate. */
-    public static Credentials ofFirst(CertificateAuthority authority, NodeIdentity identity, ServerNames hosts,
+    public static Credentials ofFirstManager(CertificateAuthority authority, NodeIdentity identity, ServerNames hosts,
             RandomGenerator random, Instant now) {
         KeyPair keys = NodeKey.generate();
         return new Credentials(keys.getPrivate(),
@@ -56,9 +56,9 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     }
 
     /** Creates the credentials of a cluster's first manager, without host names. */
-    public static Credentials ofFirst(CertificateAuthority authority, NodeIdentity identity, RandomGenerator random,
+    public static Credentials ofFirstManager(CertificateAuthority authority, NodeIdentity identity, RandomGenerator random,
             Instant now) {
-        return ofFirst(authority, identity, ServerNames.NONE, random, now);
+        return ofFirstManager(authority, identity, ServerNames.NONE, random, now);
     }
 
     /** Returns the SHA-256 of the public key, like {@link CertificateRequest#keyDigest}. */
@@ -69,8 +69,8 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     /**
      * True if the certificate covers all of the host names. Always true for workers, which clients never connect to.
      */
-    boolean isFoundAt(ServerNames hosts) {
-        return identity.role() != NodeRole.MANAGER || ServerNames.in(certificate).includes(hosts);
+    boolean coversHosts(ServerNames hosts) {
+        return identity.role() != NodeRole.MANAGER || ServerNames.fromCertificate(certificate).containsAll(hosts);
     }
 
     /** Returns the SHA-256 of the root in hexadecimal. */
@@ -82,21 +82,21 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
      * True if the time is within the validity period. Peers reject the certificate after that period, and also before
      * it, as happens when the clock was set back.
      */
-    public boolean isGood(Instant now) {
-        return Certificates.isGood(certificate, now);
+    public boolean isValidAt(Instant now) {
+        return Certificates.isValidAt(certificate, now);
     }
 
     /** Returns the validity period in human-readable form. */
-    public String dates() {
-        return Certificates.dates(certificate);
+    public String formatValidity() {
+        return Certificates.formatValidity(certificate);
     }
 
-    public Instant end() {
+    public Instant expiresAt() {
         return certificate.getNotAfter().toInstant();
     }
 
     /** Returns the roots that may have issued a peer's certificate. */
-    List<RootCertificate> trusted() {
+    List<RootCertificate> trustedRoots() {
         return Stream.concat(Stream.of(root), outgoing.map(OutgoingRoot::root).stream()).toList();
     }
 
@@ -110,8 +110,8 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
      * verify the chain, and a joining node can check the roots against its token.
      */
     X509Certificate[] chain() {
-        return Stream.of(Stream.of(certificate), outgoing.map(OutgoingRoot::cross).stream(),
-                outgoing.map(before -> before.root().certificate()).stream(), Stream.of(root.certificate()))
+        return Stream.of(Stream.of(certificate), outgoing.map(OutgoingRoot::crossCertificate).stream(),
+                outgoing.map(previous -> previous.root().certificate()).stream(), Stream.of(root.certificate()))
                 .flatMap(part -> part)
                 .toArray(X509Certificate[]::new);
     }
@@ -119,6 +119,6 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     /** Omits the private key, because this string is logged. */
     @Override
     public String toString() {
-        return "Credentials of " + identity + " until " + end();
+        return "Credentials of " + identity + " until " + expiresAt();
     }
 }

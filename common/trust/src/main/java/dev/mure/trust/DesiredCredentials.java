@@ -18,15 +18,15 @@ public record DesiredCredentials(NodeRole role, Set<String> revokedKeys, Optiona
     }
 
     /** True if the credentials do not have to be replaced. */
-    public boolean fits(Credentials credentials) {
+    public boolean isSatisfiedBy(Credentials credentials) {
         return credentials.identity().role() == role
                 && !revokedKeys.contains(HexFormat.of().formatHex(credentials.keyDigest()))
-                && root.filter(wanted -> !wanted.fits(credentials)).isEmpty();
+                && root.filter(status -> !status.isSatisfiedBy(credentials)).isEmpty();
     }
 
     /** Returns a copy in which the root of these credentials is confirmed to the cluster. */
-    DesiredCredentials knowing(Credentials credentials) {
-        return new DesiredCredentials(role, revokedKeys, root.map(known -> new RootStatus(known.wanted(), known.exchanging(),
+    DesiredCredentials withConfirmedRoot(Credentials credentials) {
+        return new DesiredCredentials(role, revokedKeys, root.map(status -> new RootStatus(status.desiredDigest(), status.rotating(),
                 credentials.rootDigest())));
     }
 }

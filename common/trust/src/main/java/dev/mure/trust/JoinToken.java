@@ -18,7 +18,7 @@ public final class JoinToken {
     private static final int DIGEST_LENGTH = 50;
     private static final int SECRET_LENGTH = 25;
     private static final int SECRET_BYTES = 16;
-    private static final Pattern FORM = Pattern.compile(
+    private static final Pattern PATTERN = Pattern.compile(
             PREFIX + "([0-9a-z]{" + DIGEST_LENGTH + "})-([0-9a-z]{" + SECRET_LENGTH + "})");
 
     private final String digest;
@@ -40,7 +40,7 @@ public final class JoinToken {
      * @throws IllegalArgumentException if the string is malformed; the message does not include it
      */
     public static JoinToken parse(String text) {
-        Matcher matcher = FORM.matcher(text.strip());
+        Matcher matcher = PATTERN.matcher(text.strip());
         if (!matcher.matches()) {
             throw new IllegalArgumentException("not a join token (expected: " + PREFIX + "… with " + DIGEST_LENGTH
                     + " and " + SECRET_LENGTH + " characters): get one with 'mure swarm join-token worker|manager'");
@@ -61,7 +61,7 @@ public final class JoinToken {
     }
 
     boolean pins(String rootDigest) {
-        return same(digest, rootDigest);
+        return constantTimeEquals(digest, rootDigest);
     }
 
     /** Returns a root's digest in the encoding that tokens use. */
@@ -71,7 +71,7 @@ public final class JoinToken {
 
     /** True if the token has the expected secret. Compares in constant time. */
     public boolean hasSecret(String expected) {
-        return same(secret, expected);
+        return constantTimeEquals(secret, expected);
     }
 
     /** Returns the complete token, including the secret. */
@@ -79,7 +79,7 @@ public final class JoinToken {
         return PREFIX + digest + '-' + secret;
     }
 
-    private static boolean same(String a, String b) {
+    private static boolean constantTimeEquals(String a, String b) {
         return MessageDigest.isEqual(a.getBytes(StandardCharsets.US_ASCII), b.getBytes(StandardCharsets.US_ASCII));
     }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
 public final class JoinTokenOption {
 
     /** The environment variable that may hold the token. */
-    public static final String VARIABLE = "MURE_JOIN_TOKEN";
+    public static final String ENV_VARIABLE = "MURE_JOIN_TOKEN";
 
     private JoinTokenOption() {}
 
@@ -36,16 +36,16 @@ public final class JoinTokenOption {
                         + e.getClass().getSimpleName(), e);
             }
         }
-        return Optional.ofNullable(environment.get(VARIABLE))
+        return Optional.ofNullable(environment.get(ENV_VARIABLE))
                 .filter(text -> !text.isBlank())
-                .map(text -> parse("$" + VARIABLE, text));
+                .map(text -> parse("$" + ENV_VARIABLE, text));
     }
 
-    private static JoinToken parse(String where, String text) {
+    private static JoinToken parse(String source, String text) {
         try {
             return JoinToken.parse(text);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(where + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException(source + ": " + e.getMessage(), e);
         }
     }
 }

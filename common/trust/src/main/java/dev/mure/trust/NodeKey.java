@@ -44,10 +44,10 @@ final class NodeKey {
         try {
             AlgorithmParameters parameters = AlgorithmParameters.getInstance(ALGORITHM);
             parameters.init(new ECGenParameterSpec(CURVE));
-            ECParameterSpec wanted = parameters.getParameterSpec(ECParameterSpec.class);
-            return ec.getParams().getCurve().equals(wanted.getCurve())
-                    && ec.getParams().getGenerator().equals(wanted.getGenerator())
-                    && ec.getParams().getOrder().equals(wanted.getOrder());
+            ECParameterSpec expected = parameters.getParameterSpec(ECParameterSpec.class);
+            return ec.getParams().getCurve().equals(expected.getCurve())
+                    && ec.getParams().getGenerator().equals(expected.getGenerator())
+                    && ec.getParams().getOrder().equals(expected.getOrder());
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every JDK has P-256", e);
         }

@@ -39,13 +39,13 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
     @Override
     public @Nullable String chooseEngineClientAlias(String[] keyTypes, Principal @Nullable [] issuers,
             @Nullable SSLEngine engine) {
-        return Stream.of(keyTypes).anyMatch(NodeKeyManager::isOurs) ? alias(current()) : null;
+        return Stream.of(keyTypes).anyMatch(NodeKeyManager::isSupported) ? alias(current()) : null;
     }
 
     @Override
     public @Nullable String chooseEngineServerAlias(String keyType, Principal @Nullable [] issuers,
             @Nullable SSLEngine engine) {
-        return isOurs(keyType) ? alias(current()) : null;
+        return isSupported(keyType) ? alias(current()) : null;
     }
 
     @Override
@@ -72,7 +72,7 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public String[] getClientAliases(String keyType, Principal @Nullable [] issuers) {
-        return isOurs(keyType) ? new String[]{alias(current())} : new String[0];
+        return isSupported(keyType) ? new String[]{alias(current())} : new String[0];
     }
 
     @Override
@@ -81,13 +81,13 @@ final class NodeKeyManager extends X509ExtendedKeyManager {
     }
 
     private Optional<Credentials> find(String alias) {
-        Generations both = generations.get();
-        return Stream.of(both.current, both.previous).filter(credentials -> alias(credentials).equals(alias))
+        Generations snapshot = generations.get();
+        return Stream.of(snapshot.current, snapshot.previous).filter(credentials -> alias(credentials).equals(alias))
                 .findFirst();
     }
 
     /** JSSE passes "EC"; other providers append the algorithm that signed the key. */
-    private static boolean isOurs(String keyType) {
+    private static boolean isSupported(String keyType) {
         return keyType.startsWith(KEY_TYPE);
     }
 

@@ -24,30 +24,30 @@ public final class NodeTls {
     /** The only supported protocol version. */
     public static final String PROTOCOL = "TLSv1.3";
 
-    private final NodeKeyManager keys;
+    private final NodeKeyManager keyManager;
 
     /** Creates an instance with its initial credentials. */
     public NodeTls(Credentials credentials) {
-        keys = new NodeKeyManager(credentials);
+        keyManager = new NodeKeyManager(credentials);
     }
 
     public Credentials credentials() {
-        return keys.current();
+        return keyManager.current();
     }
 
     /** Replaces the credentials for all future handshakes. */
     public void adopt(Credentials credentials) {
-        keys.adopt(credentials);
+        keyManager.adopt(credentials);
     }
 
     /** Returns the key manager that presents this node's certificate. */
     public X509ExtendedKeyManager keyManager() {
-        return keys;
+        return keyManager;
     }
 
     /** Returns a trust manager that accepts only nodes of this cluster with one of these roles. */
-    public X509ExtendedTrustManager accepting(Set<NodeRole> roles) {
-        return accepting(roles, _ -> false);
+    public X509ExtendedTrustManager trustManager(Set<NodeRole> roles) {
+        return trustManager(roles, _ -> false);
     }
 
     /**
@@ -57,26 +57,26 @@ public final class NodeTls {
      * @param knownPeer tests if the cluster has recorded exactly this key for the certificate's node; called only for
      *     certificates outside their validity period
      */
-    public X509ExtendedTrustManager accepting(Set<NodeRole> roles, Predicate<X509Certificate> known) {
-        return new ClusterTrust(roles, EnumSet.noneOf(OperatorRole.class), known);
+    public X509ExtendedTrustManager trustManager(Set<NodeRole> roles, Predicate<X509Certificate> knownPeer) {
+        return new ClusterTrustManager(roles, EnumSet.noneOf(OperatorRole.class), knownPeer);
     }
 
     /**
      * Returns a trust manager that accepts all nodes and operators of this cluster, for a server that authorizes each
      * call.
      */
-    public X509ExtendedTrustManager acceptingCallers() {
-        return new ClusterTrust(EnumSet.allOf(NodeRole.class), EnumSet.allOf(OperatorRole.class), _ -> false);
+    public X509ExtendedTrustManager callersTrustManager() {
+        return new ClusterTrustManager(EnumSet.allOf(NodeRole.class), EnumSet.allOf(OperatorRole.class), _ -> false);
     }
 
     /**
      * Returns the server context for listeners that use the JDK's TLS. Callers must present a certificate of this
      * cluster.
      */
-    public SSLContext callersContext() {
+    public SSLContext serverContext() {
         try {
             SSLContext context = SSLContext.getInstance(PROTOCOL);
-            context.init(new KeyManager[]{keys}, new TrustManager[]{acceptingCallers()}, null);
+            context.init(new KeyManager[]{keyManager}, new TrustManager[]{callersTrustManager()}, null);
             return context;
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("every JDK has " + PROTOCOL, e);
@@ -87,47 +87,47 @@ public final class NodeTls {
      * Returns a trust manager that accepts managers of the token's cluster, for a node that has no root certificate
      * yet.
      */
-    public static X509ExtendedTrustManager pinnedBy(JoinToken token) {
-        return new TokenTrust(token);
+    public static X509ExtendedTrustManager trustManagerPinnedBy(JoinToken token) {
+        return new TokenTrustManager(token);
     }
 
-    private final class ClusterTrust extends PeerTrust {
+    private final class ClusterTrustManager extends PeerTrustManager {
 
-        private final Set<NodeRole> nodes;
-        private final Set<OperatorRole> operators;
-        private final Predicate<X509Certificate> known;
+        private final Set<NodeRole> nodeRoles;
+        private final Set<OperatorRole> operatorRoles;
+        private final Predicate<X509Certificate> knownPeer;
 
-        ClusterTrust(Set<NodeRole> nodes, Set<OperatorRole> operators, Predicate<X509Certificate> known) {
-            this.nodes = Set.copyOf(nodes);
-            this.operators = Set.copyOf(operators);
-            this.known = known;
+        ClusterTrustManager(Set<NodeRole> nodeRoles, Set<OperatorRole> operatorRoles, Predicate<X509Certificate> knownPeer) {
+            this.nodeRoles = Set.copyOf(nodeRoles);
+            this.operatorRoles = Set.copyOf(operatorRoles);
+            this.knownPeer = knownPeer;
         }
 
         @Override
         boolean isKnown(X509Certificate peer) {
-            return known.test(peer);
+            return knownPeer.test(peer);
         }
 
         @Override
         List<RootCertificate> rootsFor(X509Certificate[] chain) {
-            return credentials().trusted();
+            return credentials().trustedRoots();
         }
 
         @Override
-        Rule rule() {
+        PeerPolicy policy() {
             return peer -> {
                 if (!peer.clusterId().equals(credentials().identity().clusterId())) {
-                    return Optional.of(named(peer) + " belongs to another cluster");
+                    return Optional.of(describe(peer) + " belongs to another cluster");
                 }
                 return switch (peer) {
-                    case NodeIdentity node when nodes.contains(node.role()) -> Optional.empty();
-                    case OperatorIdentity operator when operators.contains(operator.role()) -> Optional.empty();
-                    default -> Optional.of(named(peer) + " has no business here");
+                    case NodeIdentity node when nodeRoles.contains(node.role()) -> Optional.empty();
+                    case OperatorIdentity operator when operatorRoles.contains(operator.role()) -> Optional.empty();
+                    default -> Optional.of(describe(peer) + " has no business here");
                 };
             };
         }
 
-        private static String named(PeerIdentity peer) {
+        private static String describe(PeerIdentity peer) {
             return switch (peer) {
                 case NodeIdentity node -> "node " + node.nodeId() + " (" + node.role().unit() + ")";
                 case OperatorIdentity operator ->
@@ -136,11 +136,11 @@ public final class NodeTls {
         }
     }
 
-    private static final class TokenTrust extends PeerTrust {
+    private static final class TokenTrustManager extends PeerTrustManager {
 
         private final JoinToken token;
 
-        TokenTrust(JoinToken token) {
+        TokenTrustManager(JoinToken token) {
             this.token = token;
         }
 
@@ -160,7 +160,7 @@ public final class NodeTls {
         }
 
         @Override
-        Rule rule() {
+        PeerPolicy policy() {
             return peer -> peer instanceof NodeIdentity node && node.role() == NodeRole.MANAGER
                     ? Optional.empty()
                     : Optional.of("who answers is no manager");

@@ -12,12 +12,12 @@ import java.util.regex.Pattern;
 public record OperatorIdentity(String name, OperatorRole role, String clusterId) implements PeerIdentity {
 
     /** Describes valid names, for error messages. */
-    public static final String NAMES = "1 to 64 of the characters a-z, A-Z, 0-9, '.', '_', '@' and '-'";
+    public static final String NAME_RULE = "1 to 64 of the characters a-z, A-Z, 0-9, '.', '_', '@' and '-'";
 
-    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._@-]{1,64}");
+    private static final Pattern NAME_PATTERN = Pattern.compile("[a-zA-Z0-9._@-]{1,64}");
 
     /** True if a certificate can be issued for this name. */
-    public static boolean isName(String text) {
-        return NAME.matcher(text).matches();
+    public static boolean isValidName(String name) {
+        return NAME_PATTERN.matcher(name).matches();
     }
 }

@@ -10,15 +10,15 @@ import java.security.cert.X509Certificate;
  * @param root the old root
  * @param crossCertificate the new root's name and key, signed by the old root
  */
-public record OutgoingRoot(RootCertificate root, X509Certificate cross) {
+public record OutgoingRoot(RootCertificate root, X509Certificate crossCertificate) {
 
     /**
      * Parses both certificates from DER.
      *
      * @throws CertificateException if either is not an X.509 certificate
      */
-    public static OutgoingRoot parse(byte[] root, byte[] cross) throws CertificateException {
-        return new OutgoingRoot(RootCertificate.parse(root), Certificates.parse(cross));
+    public static OutgoingRoot parse(byte[] root, byte[] crossCertificate) throws CertificateException {
+        return new OutgoingRoot(RootCertificate.parse(root), Certificates.parse(crossCertificate));
     }
 
     /**
@@ -26,9 +26,9 @@ public record OutgoingRoot(RootCertificate root, X509Certificate cross) {
      *
      * @throws CertificateException if the old root has not cross-signed this successor
      */
-    void requireBehind(RootCertificate successor) throws CertificateException {
-        TrustChain.requireSignedBy(root, cross);
-        if (!cross.getPublicKey().equals(successor.certificate().getPublicKey())) {
+    void requireCrossSigned(RootCertificate successor) throws CertificateException {
+        TrustChain.requireSignedBy(root, crossCertificate);
+        if (!crossCertificate.getPublicKey().equals(successor.certificate().getPublicKey())) {
             throw new CertificateException("the old root stands behind another one than the new root");
         }
     }

@@ -15,14 +15,14 @@ final class Pem {
     static final String PRIVATE_KEY = "PRIVATE KEY";
     static final String PUBLIC_KEY = "PUBLIC KEY";
 
-    private static final int LINE = 64;
+    private static final int LINE_LENGTH = 64;
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z ]+)-----\\s+([A-Za-z0-9+/=\\s]+?)\\s*-----END \\1-----");
 
     private Pem() {}
 
-    static String block(String label, byte[] der) {
-        Base64.Encoder encoder = Base64.getMimeEncoder(LINE, "\n".getBytes(StandardCharsets.US_ASCII));
+    static String encode(String label, byte[] der) {
+        Base64.Encoder encoder = Base64.getMimeEncoder(LINE_LENGTH, "\n".getBytes(StandardCharsets.US_ASCII));
         return "-----BEGIN " + label + "-----\n" + encoder.encodeToString(der) + "\n-----END " + label + "-----\n";
     }
 
@@ -31,17 +31,17 @@ final class Pem {
      *
      * @throws IOException if there are fewer than {@code minCount}
      */
-    static List<byte[]> blocks(String label, String text, int atLeast) throws IOException {
-        List<byte[]> found = new ArrayList<>();
+    static List<byte[]> decodeAll(String label, String text, int minCount) throws IOException {
+        List<byte[]> blocks = new ArrayList<>();
         Matcher matcher = BLOCK.matcher(text);
         while (matcher.find()) {
             if (matcher.group(1).equals(label)) {
-                found.add(Base64.getMimeDecoder().decode(matcher.group(2)));
+                blocks.add(Base64.getMimeDecoder().decode(matcher.group(2)));
             }
         }
-        if (found.size() < atLeast) {
+        if (blocks.size() < minCount) {
             throw new IOException("no " + label + " in it");
         }
-        return found;
+        return blocks;
     }
 }

@@ -11,10 +11,10 @@ import java.time.Instant;
 final class RenewalTime {
 
     /** As in SwarmKit: renewing from half of the lifetime on leaves time for retries before expiry. */
-    private static final double EARLIEST = 0.5;
-    private static final double LATEST = 0.8;
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
-    static final Duration LONGEST_RETRY = Duration.ofHours(1);
+    private static final double MIN_FRACTION = 0.5;
+    private static final double MAX_FRACTION = 0.8;
+    private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(5);
+    static final Duration MAX_RETRY_DELAY = Duration.ofHours(1);
 
     private RenewalTime() {}
 
@@ -23,16 +23,16 @@ final class RenewalTime {
      *
      * @param jitter a random value from 0 to 1
      */
-    static Instant of(X509Certificate certificate, double chance) {
-        Instant begin = certificate.getNotBefore().toInstant().plus(CertificateAuthority.BACKDATED);
-        Duration life = Duration.between(begin, certificate.getNotAfter().toInstant());
-        double part = EARLIEST + chance * (LATEST - EARLIEST);
-        return begin.plusMillis(Math.round(life.toMillis() * part));
+    static Instant of(X509Certificate certificate, double jitter) {
+        Instant issuedAt = certificate.getNotBefore().toInstant().plus(CertificateAuthority.CLOCK_SKEW_ALLOWANCE);
+        Duration lifetime = Duration.between(issuedAt, certificate.getNotAfter().toInstant());
+        double fraction = MIN_FRACTION + jitter * (MAX_FRACTION - MIN_FRACTION);
+        return issuedAt.plusMillis(Math.round(lifetime.toMillis() * fraction));
     }
 
     /** Returns the backoff after this many failures (at least one), which doubles from 5 s to 1 h. */
-    static Duration retry(int failures) {
-        Duration pause = FIRST_RETRY.multipliedBy(1L << Math.min(failures - 1, 20));
-        return pause.compareTo(LONGEST_RETRY) < 0 ? pause : LONGEST_RETRY;
+    static Duration retryDelay(int failures) {
+        Duration delay = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.min(failures - 1, 20));
+        return delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY;
     }
 }

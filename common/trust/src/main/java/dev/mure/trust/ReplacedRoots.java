@@ -15,7 +15,7 @@ import java.util.List;
  */
 record ReplacedRoots(Path file) {
 
-    private static final int KEPT = 8;
+    private static final int MAX_RETAINED = 8;
 
     boolean isPinnedBy(JoinToken token) throws IOException {
         return digests().stream().anyMatch(token::pins);
@@ -26,7 +26,7 @@ record ReplacedRoots(Path file) {
         List<String> digests = new ArrayList<>(digests());
         roots.stream().map(JoinToken::digestOf).filter(digest -> !digests.contains(digest)).forEach(digests::add);
         if (!roots.isEmpty()) {
-            List<String> newest = digests.subList(Math.max(0, digests.size() - KEPT), digests.size());
+            List<String> newest = digests.subList(Math.max(0, digests.size() - MAX_RETAINED), digests.size());
             DurableFile.replace(file, String.join("\n", newest) + "\n");
         }
     }

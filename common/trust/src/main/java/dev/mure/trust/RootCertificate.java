@@ -20,13 +20,13 @@ public record RootCertificate(X509Certificate certificate) {
      * True if the time is within the root's own validity period. Nodes do not check this for a root that they trust,
      * but other TLS clients do.
      */
-    public boolean isGood(Instant now) {
-        return Certificates.isGood(certificate, now);
+    public boolean isValidAt(Instant now) {
+        return Certificates.isValidAt(certificate, now);
     }
 
     /** Returns the validity period in human-readable form. */
-    public String dates() {
-        return Certificates.dates(certificate);
+    public String formatValidity() {
+        return Certificates.formatValidity(certificate);
     }
 
     /** Returns the DER encoding. */

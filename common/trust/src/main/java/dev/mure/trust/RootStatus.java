@@ -8,19 +8,19 @@ package dev.mure.trust;
  * @param confirmedDigest the issuer of the node's certificate as last confirmed to the cluster; empty if none was
  *     confirmed
  */
-public record RootStatus(String wanted, boolean exchanging, String known) {
+public record RootStatus(String desiredDigest, boolean rotating, String confirmedDigest) {
 
-    boolean fits(Credentials credentials) {
-        return credentials.rootDigest().equals(wanted);
+    boolean isSatisfiedBy(Credentials credentials) {
+        return credentials.rootDigest().equals(desiredDigest);
     }
 
     /** True if the node has to stop trusting the previous root. */
-    boolean ends(Credentials credentials) {
-        return fits(credentials) && !exchanging && credentials.outgoing().isPresent();
+    boolean shouldDropOutgoingRoot(Credentials credentials) {
+        return isSatisfiedBy(credentials) && !rotating && credentials.outgoing().isPresent();
     }
 
     /** True if the node still has to confirm its current root to the cluster. */
-    boolean lags(Credentials credentials) {
-        return fits(credentials) && !credentials.rootDigest().equals(known);
+    boolean needsConfirmation(Credentials credentials) {
+        return isSatisfiedBy(credentials) && !credentials.rootDigest().equals(confirmedDigest);
     }
 }

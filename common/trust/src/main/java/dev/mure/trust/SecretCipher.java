@@ -8,23 +8,23 @@ public interface SecretCipher {
     /** A no-op cipher, for storage that only its owner can read anyway. */
     SecretCipher NONE = new SecretCipher() {
         @Override
-        public String hide(String clear) {
-            return clear;
+        public String encrypt(String plaintext) {
+            return plaintext;
         }
 
         @Override
-        public String reveal(String kept) {
-            return kept;
+        public String decrypt(String ciphertext) {
+            return ciphertext;
         }
     };
 
     /** Returns the stored form of a secret. */
-    String hide(String clear);
+    String encrypt(String plaintext);
 
     /**
      * Returns the secret from its stored form.
      *
      * @throws IOException if the input was not produced by {@link #encrypt}
      */
-    String reveal(String kept) throws IOException;
+    String decrypt(String ciphertext) throws IOException;
 }

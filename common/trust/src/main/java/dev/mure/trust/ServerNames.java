@@ -31,7 +31,7 @@ public record ServerNames(Set<String> all) {
 
     /** Allows underscores, which are invalid in domain names but occur in container names. */
     private static final Pattern LABEL = Pattern.compile("[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?");
-    private static final int MAX_NAME = 253;
+    private static final int MAX_NAME_LENGTH = 253;
 
     public ServerNames {
         all = Set.copyOf(all);
@@ -40,23 +40,23 @@ public record ServerNames(Set<String> all) {
     /** Normalizes the names and drops the invalid ones, because a host's configured name can be any string. */
     public static ServerNames of(Collection<String> hosts) {
         Set<String> all = new TreeSet<>();
-        hosts.forEach(host -> address(host).or(() -> name(host)).ifPresent(all::add));
+        hosts.forEach(host -> normalizeAddress(host).or(() -> normalizeName(host)).ifPresent(all::add));
         return new ServerNames(all);
     }
 
     /** True if the string is a host name or IP address that a certificate can contain. */
-    public static boolean isHost(String text) {
-        return address(text).or(() -> name(text)).isPresent();
+    public static boolean isValidHost(String text) {
+        return normalizeAddress(text).or(() -> normalizeName(text)).isPresent();
     }
 
-    private static Optional<String> name(String text) {
+    private static Optional<String> normalizeName(String text) {
         String name = text.toLowerCase(Locale.ROOT);
-        return Optional.of(name).filter(_ -> name.length() <= MAX_NAME
+        return Optional.of(name).filter(_ -> name.length() <= MAX_NAME_LENGTH
                 && Stream.of(name.split("\\.", -1)).allMatch(LABEL.asMatchPredicate()));
     }
 
     /** Rejects addresses with a zone id, because interface names differ between hosts. */
-    private static Optional<String> address(String text) {
+    private static Optional<String> normalizeAddress(String text) {
         try {
             return NodeAddress.isIp(text) && text.indexOf('%') < 0
                     ? Optional.of(InetAddress.ofLiteral(text).getHostAddress())
@@ -70,7 +70,7 @@ public record ServerNames(Set<String> all) {
      * Returns a certificate's subject alternative names, including the role and node id that every node certificate
      * has.
      */
-    static ServerNames in(X509Certificate certificate) {
+    static ServerNames fromCertificate(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return of(names == null ? List.of() : names.stream().map(name -> Objects.toString(name.get(1))).toList());
@@ -85,16 +85,16 @@ public record ServerNames(Set<String> all) {
      * @throws IllegalArgumentException with a one-line reason if a name is not a valid host
      */
     static ServerNames parse(GeneralNames names) {
-        List<String> hosts = Stream.of(names.getNames()).map(ServerNames::text).toList();
+        List<String> hosts = Stream.of(names.getNames()).map(ServerNames::decode).toList();
         for (String host : hosts) {
-            if (!isHost(host)) {
+            if (!isValidHost(host)) {
                 throw new IllegalArgumentException("the certificate request names what is no host");
             }
         }
         return of(hosts);
     }
 
-    private static String text(GeneralName name) {
+    private static String decode(GeneralName name) {
         try {
             return switch (name.getTagNo()) {
                 case GeneralName.dNSName -> ASN1IA5String.getInstance(name.getName()).getString();
@@ -107,7 +107,7 @@ public record ServerNames(Set<String> all) {
         }
     }
 
-    boolean includes(ServerNames others) {
+    boolean containsAll(ServerNames others) {
         return all.containsAll(others.all);
     }
 

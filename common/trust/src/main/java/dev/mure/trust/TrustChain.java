@@ -22,7 +22,7 @@ final class TrustChain {
     private TrustChain() {}
 
     /** Maximum number of certificates in a chain after the peer's own: two roots and the cross-certificate. */
-    private static final int LINKS = 3;
+    private static final int MAX_INTERMEDIATES = 3;
 
     /**
      * Verifies signatures, validity periods and constraints (PKIX).
@@ -34,8 +34,8 @@ final class TrustChain {
      */
     static void verify(List<RootCertificate> roots, Instant time, X509Certificate... chain)
             throws CertificateException {
-        Optional<CertificateException> objection = Optional.empty();
-        for (List<X509Certificate> path : paths(chain)) {
+        Optional<CertificateException> firstFailure = Optional.empty();
+        for (List<X509Certificate> path : candidatePaths(chain)) {
             for (RootCertificate root : roots) {
                 try {
                     verify(root, time, path);
@@ -43,22 +43,22 @@ final class TrustChain {
                 } catch (CertificateException e) {
                     // Keep the failure of the shortest path, which best shows whether the certificate is expired or
                     // from another CA.
-                    objection = objection.or(() -> Optional.of(e));
+                    firstFailure = firstFailure.or(() -> Optional.of(e));
                 }
             }
         }
-        throw objection.orElseThrow(() -> new CertificateException("no root is trusted"));
+        throw firstFailure.orElseThrow(() -> new CertificateException("no root is trusted"));
     }
 
     /** Returns the candidate paths: the certificate alone, then with each possible intermediate. */
-    private static List<List<X509Certificate>> paths(X509Certificate[] chain) {
+    private static List<List<X509Certificate>> candidatePaths(X509Certificate[] chain) {
         List<List<X509Certificate>> paths = new ArrayList<>();
         paths.add(List.of(chain[0]));
         Arrays.stream(chain)
                 .skip(1)
-                .limit(LINKS)
-                .filter(link -> link.getSubjectX500Principal().equals(chain[0].getIssuerX500Principal()))
-                .forEach(link -> paths.add(List.of(chain[0], link)));
+                .limit(MAX_INTERMEDIATES)
+                .filter(intermediate -> intermediate.getSubjectX500Principal().equals(chain[0].getIssuerX500Principal()))
+                .forEach(intermediate -> paths.add(List.of(chain[0], intermediate)));
         return paths;
     }
 

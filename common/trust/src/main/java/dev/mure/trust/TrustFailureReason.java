@@ -16,7 +16,7 @@ public final class TrustFailureReason {
      * Returns the trust failure in the cause chain of a connection failure; empty if the connection failed for another
      * reason.
      */
-    public static Optional<String> in(@Nullable Throwable failure) {
+    public static Optional<String> find(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CertificateException) {
                 return Optional.ofNullable(cause.getMessage());

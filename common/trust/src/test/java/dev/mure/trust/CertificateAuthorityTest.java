@@ -25,7 +25,7 @@ class CertificateAuthorityTest {
 
     @Test
     void theSubjectIsWhatTheAuthoritySays() throws Exception {
-        byte[] request = CertificateRequest.encoded(NodeKey.generate(), ServerNames.NONE);
+        byte[] request = CertificateRequest.encode(NodeKey.generate(), ServerNames.NONE);
         X509Certificate certificate = cluster.authority.issue(CertificateRequest.parse(request).publicKey(), NODE,
                 cluster.random, now);
         assertThat(NodeIdentity.of(certificate)).isEqualTo(NODE);
@@ -38,7 +38,7 @@ class CertificateAuthorityTest {
     void managersAreFoundAtTheirHostsAndWorkersNowhere() throws Exception {
         ServerNames hosts = ServerNames.of(List.of("manager1.example.org", "10.0.0.1", "fd00::1"));
         CertificateRequest request =
-                CertificateRequest.parse(CertificateRequest.encoded(NodeKey.generate(), hosts));
+                CertificateRequest.parse(CertificateRequest.encode(NodeKey.generate(), hosts));
         assertThat(request.names()).isEqualTo(hosts);
         assertThat(cluster.authority.issue(request.publicKey(), NODE, hosts, CertificateAuthority.NODE_LIFETIME,
                 cluster.random, now).getSubjectAlternativeNames())
@@ -103,7 +103,7 @@ class CertificateAuthorityTest {
 
     @Test
     void aRequestMustBeSignedByItsOwnKey() {
-        byte[] request = CertificateRequest.encoded(NodeKey.generate(), ServerNames.NONE);
+        byte[] request = CertificateRequest.encode(NodeKey.generate(), ServerNames.NONE);
         request[request.length - 3] ^= 1;
         assertThatThrownBy(() -> CertificateRequest.parse(request)).isInstanceOf(IllegalArgumentException.class);
     }
@@ -143,7 +143,7 @@ class CertificateAuthorityTest {
         String subjectKey = "2.5.29.14";
         String authorityKey = "2.5.29.35";
         X509Certificate cross =
-                cluster.authority.standBehind(cluster.successor().root(), cluster.random, Instant.now()).cross();
+                cluster.authority.crossSign(cluster.successor().root(), cluster.random, Instant.now()).crossCertificate();
         assertThat(cross.getSubjectX500Principal()).isEqualTo(cross.getIssuerX500Principal());
         assertThat(cross.getExtensionValue(subjectKey)).isNotNull();
         assertThat(cross.getExtensionValue(authorityKey)).isNotNull();
@@ -182,7 +182,7 @@ class CertificateAuthorityTest {
                 now.minus(Duration.ofDays(1))), "it is not valid yet");
         assertUnfit(() -> CertificateAuthority.ofOperator(own.encodedKey(), own.encodedKey(), now), "can't be read");
         assertUnfit(() -> CertificateAuthority.ofOperator(
-                Certificates.encoded(cluster.authority.standBehind(own.root(), cluster.random, now).cross()),
+                Certificates.encoded(cluster.authority.crossSign(own.root(), cluster.random, now).crossCertificate()),
                 own.encodedKey(), now), "it is not self-signed");
     }
 

@@ -57,19 +57,19 @@ class CredentialFileTest {
 
     @Test
     void aRequestIsRepeatedWithTheSameKeyUntilItIsAnswered() throws Exception {
-        KeyPair first = file.requestKeys();
-        KeyPair second = new CredentialFile(directory).requestKeys();
+        KeyPair first = file.getOrCreateRequestKeys();
+        KeyPair second = new CredentialFile(directory).getOrCreateRequestKeys();
         assertThat(second.getPublic()).isEqualTo(first.getPublic());
         assertThat(second.getPrivate()).isEqualTo(first.getPrivate());
         file.write(cluster.credentials("n", NodeRole.WORKER));
-        assertThat(file.requestKeys().getPublic()).isNotEqualTo(first.getPublic());
+        assertThat(file.getOrCreateRequestKeys().getPublic()).isNotEqualTo(first.getPublic());
     }
 
     @Test
     void aTokenTakesNoCertificateOfAnotherCluster() {
         JoinToken token = JoinToken.of(new TestAuthority().authority.root(), JoinToken.newSecret(cluster.random));
         NodeIdentity node = new NodeIdentity("n", NodeRole.WORKER, TestAuthority.CLUSTER);
-        assertThatThrownBy(() -> new CertificateEnroller(file).first(token, cluster.signer(node, Instant.now())))
+        assertThatThrownBy(() -> new CertificateEnroller(file).enroll(token, cluster.signer(node, Instant.now())))
                 .isInstanceOf(IOException.class).hasMessageContaining("another cluster");
         assertThat(file.path()).doesNotExist();
     }

@@ -90,16 +90,16 @@ class CredentialRenewalTest {
         assertThat(renewal.step(now)).isLessThanOrEqualTo(Duration.ofSeconds(1));
         trouble = Optional.empty();
         renewal.step(now.plusSeconds(1));
-        assertThat(tls.credentials().isGood(now)).isTrue();
+        assertThat(tls.credentials().isValidAt(now)).isTrue();
         assertThat(tls.credentials().key()).isEqualTo(first.key());
         assertThat(file.read()).contains(tls.credentials());
-        assertThat(renewal.disowned()).isNotDone();
+        assertThat(renewal.keyRejected()).isNotDone();
     }
 
     /** The cluster has noted the next key, and the node never heard of it. */
     @Test
     void aRenewalThatWasCutOffIsTakenUp() throws Exception {
-        byte[] next = Certificates.sha256(file.requestKeys().getPublic().getEncoded());
+        byte[] next = Certificates.sha256(file.getOrCreateRequestKeys().getPublic().getEncoded());
         Instant late = issued.plus(Duration.ofDays(100));
         lockedOut(late, next).step(late);
         assertThat(tls.credentials().keyDigest()).isEqualTo(next);
@@ -110,7 +110,7 @@ class CredentialRenewalTest {
         Instant late = issued.plus(Duration.ofDays(100));
         CredentialRenewal renewal = lockedOut(late);
         renewal.step(late);
-        assertThat(renewal.disowned()).isCompletedWithValue("another key");
+        assertThat(renewal.keyRejected()).isCompletedWithValue("another key");
         assertThat(tls.credentials()).isEqualTo(first);
     }
 
@@ -157,7 +157,7 @@ class CredentialRenewalTest {
                 cluster.signer(MANAGER, issued), told::add, cluster.random);
         renewal.step(issued);
         Credentials named = tls.credentials();
-        assertThat(ServerNames.in(named.certificate()).includes(HOSTS)).isTrue();
+        assertThat(ServerNames.fromCertificate(named.certificate()).containsAll(HOSTS)).isTrue();
         renewal.step(issued.plusSeconds(10));
         assertThat(tls.credentials()).isEqualTo(named);
     }
@@ -167,7 +167,7 @@ class CredentialRenewalTest {
         enrolAsManagerWithoutHosts();
         CredentialRenewal renewal = new CredentialRenewal(directory, tls, request -> {
             asked.incrementAndGet();
-            return new CertificateEnroller.Signed(cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
+            return new CertificateEnroller.IssuedCertificate(cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
                     cluster.random, issued), cluster.authority.root(), Optional.empty());
         }, cluster.signer(MANAGER, issued), told::add, cluster.random);
         for (int second = 0; second < 3_600; second++) {
@@ -227,7 +227,7 @@ class CredentialRenewalTest {
     @Test
     void tellsOnceWhichRootIsBehindTheCertificate() throws Exception {
         CredentialRenewal renewal = renewal(issued);
-        renewal.want(wanted(first, false, ""));
+        renewal.setDesired(wanted(first, false, ""));
         renewal.step(issued);
         renewal.step(issued);
         assertThat(told).containsExactly(first.root());
@@ -237,15 +237,15 @@ class CredentialRenewalTest {
     @Test
     void followsWhenTheRootIsReplaced() throws Exception {
         CertificateAuthority successor = cluster.successor();
-        OutgoingRoot outgoing = cluster.authority.standBehind(successor.root(), cluster.random, issued);
+        OutgoingRoot outgoing = cluster.authority.crossSign(successor.root(), cluster.random, issued);
         CredentialRenewal renewal = new CredentialRenewal(directory, tls,
-                request -> new CertificateEnroller.Signed(
+                request -> new CertificateEnroller.IssuedCertificate(
                         successor.issue(CertificateRequest.parse(request).publicKey(), NODE, cluster.random, issued),
                         successor.root(), Optional.of(outgoing)),
                 cluster.signer(NODE, issued), told::add, cluster.random);
         String newRoot = HexFormat.of().formatHex(successor.root().digest());
 
-        renewal.want(new DesiredCredentials(NodeRole.WORKER, Set.of(),
+        renewal.setDesired(new DesiredCredentials(NodeRole.WORKER, Set.of(),
                 Optional.of(new RootStatus(newRoot, true, first.rootDigest()))));
         renewal.step(issued);
         assertThat(tls.credentials().root()).isEqualTo(successor.root());
@@ -253,7 +253,7 @@ class CredentialRenewalTest {
         assertThat(file.read()).contains(tls.credentials());
         assertThat(told).containsExactly(successor.root());
 
-        renewal.want(new DesiredCredentials(NodeRole.WORKER, Set.of(), Optional.of(new RootStatus(newRoot, false, newRoot))));
+        renewal.setDesired(new DesiredCredentials(NodeRole.WORKER, Set.of(), Optional.of(new RootStatus(newRoot, false, newRoot))));
         renewal.step(issued);
         assertThat(tls.credentials().outgoing()).isEmpty();
         assertThat(file.read()).contains(tls.credentials());
@@ -268,7 +268,7 @@ class CredentialRenewalTest {
         file.write(renewed);
         tls.adopt(renewed);
         CredentialRenewal renewal = renewal(issued);
-        renewal.want(wanted(renewed, false, renewed.rootDigest()));
+        renewal.setDesired(wanted(renewed, false, renewed.rootDigest()));
         try (FileLock _ = directory.lock("certificates").orElseThrow()) {
             assertThat(renewal.step(issued)).isLessThanOrEqualTo(Duration.ofSeconds(1));
         }

@@ -41,7 +41,7 @@ class NodeTlsTest {
 
     @Test
     void managersAcceptEachOther() throws Exception {
-        assertThat(handshake(manager, manager.accepting(MANAGERS), manager2, manager2.accepting(MANAGERS)))
+        assertThat(handshake(manager, manager.trustManager(MANAGERS), manager2, manager2.trustManager(MANAGERS)))
                 .isEqualTo(new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER));
     }
 
@@ -66,14 +66,14 @@ class NodeTlsTest {
     }
 
     private static X509ExtendedTrustManager knowing(NodeTls node, NodeTls known) {
-        return node.accepting(MANAGERS, known.credentials().certificate()::equals);
+        return node.trustManager(MANAGERS, known.credentials().certificate()::equals);
     }
 
     /** Its clock was set to 1970 when the cluster was made. Only other programs take notice of a root's own dates. */
     @Test
     void aRootWhoseTimeIsOverIsReplacedWithoutLockingAnybodyOut() throws Exception {
         CertificateAuthority old = CertificateAuthority.create(TestAuthority.CLUSTER, cluster.random, Instant.EPOCH);
-        NodeTls before = new NodeTls(Credentials.ofFirst(old,
+        NodeTls before = new NodeTls(Credentials.ofFirstManager(old,
                 new NodeIdentity("m1", NodeRole.MANAGER, TestAuthority.CLUSTER), cluster.random, Instant.now()));
         CertificateAuthority next = cluster.successor();
         KeyPair keys = NodeKey.generate();
@@ -81,40 +81,40 @@ class NodeTlsTest {
                 next.issue(keys.getPublic(), new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER),
                         cluster.random,
                         Instant.now()),
-                next.root(), Optional.of(old.standBehind(next.root(), cluster.random, Instant.now()))));
-        assertThat(handshake(before, before.accepting(MANAGERS), after, after.accepting(MANAGERS))).isNotNull();
-        assertThat(handshake(after, after.accepting(MANAGERS), before, before.accepting(MANAGERS))).isNotNull();
+                next.root(), Optional.of(old.crossSign(next.root(), cluster.random, Instant.now()))));
+        assertThat(handshake(before, before.trustManager(MANAGERS), after, after.trustManager(MANAGERS))).isNotNull();
+        assertThat(handshake(after, after.trustManager(MANAGERS), before, before.trustManager(MANAGERS))).isNotNull();
     }
 
     @Test
     void aWorkerIsNotLetInWhereOnlyManagersAre() {
         assertThatThrownBy(
-                () -> handshake(manager, manager.accepting(MANAGERS), worker, worker.accepting(MANAGERS)))
+                () -> handshake(manager, manager.trustManager(MANAGERS), worker, worker.trustManager(MANAGERS)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("has no business here");
     }
 
     @Test
     void aWorkerCanNotPassForAManager() {
-        assertThatThrownBy(() -> handshake(worker, worker.accepting(Set.of(NodeRole.values())), manager,
-                manager.accepting(MANAGERS))).isInstanceOf(SSLException.class);
+        assertThatThrownBy(() -> handshake(worker, worker.trustManager(Set.of(NodeRole.values())), manager,
+                manager.trustManager(MANAGERS))).isInstanceOf(SSLException.class);
     }
 
     @Test
     void nodesOfAnotherClusterAreNotLetIn() {
         NodeTls stranger = new NodeTls(new TestAuthority().credentials("m2", NodeRole.MANAGER));
-        assertThatThrownBy(() -> handshake(manager, manager.accepting(MANAGERS), stranger,
-                new NodeTls(cluster.credentials("x", NodeRole.MANAGER)).accepting(MANAGERS)))
+        assertThatThrownBy(() -> handshake(manager, manager.trustManager(MANAGERS), stranger,
+                new NodeTls(cluster.credentials("x", NodeRole.MANAGER)).trustManager(MANAGERS)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("not of this cluster");
     }
 
     @Test
     void aTokenAcceptsTheManagersOfItsClusterOnly() throws Exception {
         JoinToken token = JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random));
-        assertThat(handshake(manager, manager.accepting(MANAGERS), manager2, NodeTls.pinnedBy(token))).isNotNull();
+        assertThat(handshake(manager, manager.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token))).isNotNull();
         JoinToken others =
                 JoinToken.of(new TestAuthority().authority.root(), JoinToken.newSecret(cluster.random));
         assertThatThrownBy(
-                () -> handshake(manager, manager.accepting(MANAGERS), manager2, NodeTls.pinnedBy(others)))
+                () -> handshake(manager, manager.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(others)))
                 .isInstanceOf(SSLException.class);
     }
 
@@ -122,7 +122,7 @@ class NodeTlsTest {
     void newConnectionsUseANewCertificate() throws Exception {
         Credentials renewed = cluster.credentials("m2", NodeRole.MANAGER);
         manager2.adopt(renewed);
-        assertThat(peer(manager, manager.accepting(MANAGERS), manager2, manager2.accepting(MANAGERS)))
+        assertThat(peer(manager, manager.trustManager(MANAGERS), manager2, manager2.trustManager(MANAGERS)))
                 .isEqualTo(renewed.certificate());
     }
 
@@ -137,7 +137,7 @@ class NodeTlsTest {
                 new NodeTls(cluster.credentials("m4", NodeRole.MANAGER, afterAll)));
         for (NodeTls server : generations) {
             for (NodeTls client : generations) {
-                assertThat(handshake(server, server.accepting(MANAGERS), client, client.accepting(MANAGERS)))
+                assertThat(handshake(server, server.trustManager(MANAGERS), client, client.trustManager(MANAGERS)))
                         .isEqualTo(client.credentials().identity());
             }
         }
@@ -149,10 +149,10 @@ class NodeTlsTest {
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         NodeTls late = new NodeTls(cluster.credentials("m4", NodeRole.MANAGER, successor));
         renewed.adopt(renewed.credentials().withoutOutgoingRoot());
-        assertThat(handshake(renewed, renewed.accepting(MANAGERS), late, late.accepting(MANAGERS))).isNotNull();
-        assertThat(handshake(late, late.accepting(MANAGERS), renewed, renewed.accepting(MANAGERS))).isNotNull();
+        assertThat(handshake(renewed, renewed.trustManager(MANAGERS), late, late.trustManager(MANAGERS))).isNotNull();
+        assertThat(handshake(late, late.trustManager(MANAGERS), renewed, renewed.trustManager(MANAGERS))).isNotNull();
         assertThatThrownBy(
-                () -> handshake(renewed, renewed.accepting(MANAGERS), manager, manager.accepting(MANAGERS)))
+                () -> handshake(renewed, renewed.trustManager(MANAGERS), manager, manager.trustManager(MANAGERS)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("not of this cluster");
     }
 
@@ -162,7 +162,7 @@ class NodeTlsTest {
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         for (RootCertificate root : List.of(cluster.authority.root(), successor.root())) {
             JoinToken token = JoinToken.of(root, JoinToken.newSecret(cluster.random));
-            assertThat(handshake(renewed, renewed.accepting(MANAGERS), manager2, NodeTls.pinnedBy(token))).isNotNull();
+            assertThat(handshake(renewed, renewed.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token))).isNotNull();
         }
     }
 
@@ -172,10 +172,10 @@ class NodeTlsTest {
         CertificateAuthority successor = cluster.successor();
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         for (RootCertificate root : List.of(cluster.authority.root(), successor.root())) {
-            assertThat(handshake(renewed, renewed.accepting(MANAGERS), manager2, platformTrust(root))).isNotNull();
+            assertThat(handshake(renewed, renewed.trustManager(MANAGERS), manager2, platformTrust(root))).isNotNull();
         }
         NodeTls late = new NodeTls(renewed.credentials().withoutOutgoingRoot());
-        assertThatThrownBy(() -> handshake(late, renewed.accepting(MANAGERS), manager2,
+        assertThatThrownBy(() -> handshake(late, renewed.trustManager(MANAGERS), manager2,
                 platformTrust(cluster.authority.root()))).isInstanceOf(SSLException.class);
     }
 
@@ -194,8 +194,8 @@ class NodeTlsTest {
         TestAuthority strangers = new TestAuthority();
         CertificateAuthority forged = strangers.successor();
         NodeTls stranger = new NodeTls(strangers.credentials("m2", NodeRole.MANAGER, forged));
-        assertThatThrownBy(() -> handshake(manager, manager.accepting(MANAGERS), stranger,
-                stranger.accepting(MANAGERS))).isInstanceOf(SSLException.class)
+        assertThatThrownBy(() -> handshake(manager, manager.trustManager(MANAGERS), stranger,
+                stranger.trustManager(MANAGERS))).isInstanceOf(SSLException.class)
                 .hasMessageContaining("not of this cluster");
     }
 

@@ -25,6 +25,6 @@ class RenewalTimeTest {
     @ParameterizedTest
     @CsvSource({"1, 5", "2, 10", "3, 20", "10, 2560", "11, 3600", "1000, 3600"})
     void retriesComeLaterAndLater(int failures, long seconds) {
-        assertThat(RenewalTime.retry(failures)).isEqualTo(Duration.ofSeconds(seconds));
+        assertThat(RenewalTime.retryDelay(failures)).isEqualTo(Duration.ofSeconds(seconds));
     }
 }

@@ -18,7 +18,7 @@ class ServerNamesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "a..b", "-a", "a.example.org.", "host:7372", "fe80::1%eth0", "höhle", "*.org"})
     void leavesOutWhatIsNoHost(String text) {
-        assertThat(ServerNames.isHost(text)).isFalse();
+        assertThat(ServerNames.isValidHost(text)).isFalse();
         assertThat(ServerNames.of(List.of(text))).isEqualTo(ServerNames.NONE);
     }
 }

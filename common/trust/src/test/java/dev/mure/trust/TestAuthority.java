@@ -35,7 +35,7 @@ final class TestAuthority {
         Instant now = Instant.now();
         try {
             return Credentials.of(keys.getPrivate(), successor.issue(keys.getPublic(), node, random, now),
-                    successor.root(), Optional.of(authority.standBehind(successor.root(), random, now)));
+                    successor.root(), Optional.of(authority.crossSign(successor.root(), random, now)));
         } catch (CertificateException e) {
             throw new IllegalStateException(e);
         }
@@ -50,7 +50,7 @@ final class TestAuthority {
     CertificateEnroller.Signer signer(NodeIdentity node, Instant now) {
         return request -> {
             CertificateRequest wanted = CertificateRequest.parse(request);
-            return new CertificateEnroller.Signed(authority.issue(wanted.publicKey(), node, wanted.names(),
+            return new CertificateEnroller.IssuedCertificate(authority.issue(wanted.publicKey(), node, wanted.names(),
                     CertificateAuthority.NODE_LIFETIME, random, now), authority.root(), Optional.empty());
         };
     }

@@ -13,12 +13,12 @@ class TrustFailureReasonTest {
     void theReasonIsFoundUnderTheWordsOfAnEngine() {
         SSLHandshakeException engine = new SSLHandshakeException("General problem");
         engine.initCause(new CertificateException("node x is no manager"));
-        assertThat(TrustFailureReason.in(new IOException(engine))).contains("node x is no manager");
+        assertThat(TrustFailureReason.find(new IOException(engine))).contains("node x is no manager");
     }
 
     @Test
     void otherFailuresHaveNone() {
-        assertThat(TrustFailureReason.in(new IOException("refused"))).isEmpty();
-        assertThat(TrustFailureReason.in(null)).isEmpty();
+        assertThat(TrustFailureReason.find(new IOException("refused"))).isEmpty();
+        assertThat(TrustFailureReason.find(null)).isEmpty();
     }
 }

@@ -29,33 +29,33 @@ class TrustFuzzTest {
     @Test
     void joinTokens() {
         List<String> good = List.of(JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random)).text());
-        Fuzz.refusing(IllegalArgumentException.class).texts(good, JoinToken::parse);
+        Fuzz.allowing(IllegalArgumentException.class).fuzzStrings(good, JoinToken::parse);
     }
 
     @Test
     void certificateRequests() {
-        Fuzz.refusing(IllegalArgumentException.class)
-                .bytes(List.of(CertificateRequest.encoded(NodeKey.generate(),
+        Fuzz.allowing(IllegalArgumentException.class)
+                .fuzzBytes(List.of(CertificateRequest.encode(NodeKey.generate(),
                         ServerNames.of(List.of("manager1", "10.0.0.1")))), CertificateRequest::parse);
     }
 
     @Test
     void keysOfOperators() {
         KeyPair keys = NodeKey.generate();
-        Fuzz.refusing(IllegalArgumentException.class).bytes(List.of(keys.getPublic().getEncoded()), OperatorKey::parse);
+        Fuzz.allowing(IllegalArgumentException.class).fuzzBytes(List.of(keys.getPublic().getEncoded()), OperatorKey::parse);
     }
 
     @Test
     void certificatesAndWhomTheyName() {
-        Fuzz.refusing(CertificateException.class)
-                .bytes(List.of(Certificates.encoded(credentials.certificate()), credentials.root().encoded()),
+        Fuzz.allowing(CertificateException.class)
+                .fuzzBytes(List.of(Certificates.encoded(credentials.certificate()), credentials.root().encoded()),
                         der -> PeerIdentity.of(Certificates.parse(der)));
     }
 
     @Test
     void authorities() {
         byte[] root = cluster.authority.root().encoded();
-        Fuzz.refusing(GeneralSecurityException.class).bytes(List.of(cluster.authority.encodedKey()),
+        Fuzz.allowing(GeneralSecurityException.class).fuzzBytes(List.of(cluster.authority.encodedKey()),
                 key -> CertificateAuthority.parse(root, key));
     }
 
@@ -63,7 +63,7 @@ class TrustFuzzTest {
     void credentialFiles() throws IOException {
         CredentialFile file = new CredentialFile(DataDirectory.open(directory));
         file.write(credentials);
-        Fuzz.refusing(IOException.class).texts(List.of(Files.readString(file.path())), Fuzz.runs() / 4, text -> {
+        Fuzz.allowing(IOException.class).fuzzStrings(List.of(Files.readString(file.path())), Fuzz.runs() / 4, text -> {
             Files.write(file.path(), text.getBytes(StandardCharsets.UTF_8));
             file.read();
         });

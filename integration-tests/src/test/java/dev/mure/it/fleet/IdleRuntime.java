@@ -79,7 +79,7 @@ final class IdleRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<ExistingContainer> inventory(NodeScope scope) {
+    public List<ExistingContainer> listContainers(NodeScope scope) {
         return containers.values().stream().map(Container::held).toList();
     }
 
@@ -121,7 +121,7 @@ final class IdleRuntime implements ContainerRuntime {
     }
 
     @Override
-    public UsageSample measure(List<ContainerRef> running, Duration limit) {
+    public UsageSample sampleUsage(List<ContainerRef> running, Duration limit) {
         UsageSample.Reading nothing = new UsageSample.Reading(0, Duration.ZERO, Duration.ofNanos(System.nanoTime()));
         return new UsageSample(running.stream().collect(Collectors.toMap(ref -> ref, _ -> nothing)), "");
     }
@@ -129,15 +129,15 @@ final class IdleRuntime implements ContainerRuntime {
     // --- What such a machine does not have
 
     @Override
-    public List<NeighbourContainer> neighbours(NodeScope own) {
+    public List<NeighbourContainer> listNeighbours(NodeScope own) {
         return List.of();
     }
 
     @Override
-    public void clear(NeighbourContainer container) {}
+    public void removeNeighbour(NeighbourContainer container) {}
 
     @Override
-    public List<String> volumes() {
+    public List<String> listVolumes() {
         return List.of();
     }
 
@@ -150,7 +150,7 @@ final class IdleRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit) {
+    public Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration limit) {
         return Optional.empty();
     }
 

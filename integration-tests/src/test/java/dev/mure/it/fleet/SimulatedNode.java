@@ -18,7 +18,7 @@ import dev.mure.node.DataDirectory;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.JoinResult;
@@ -61,14 +61,14 @@ final class SimulatedNode implements AutoCloseable {
                 run(DataDirectory.open(directory), token, managers);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-            } catch (IOException | EnrolmentRefusedException | WrongClusterException e) {
+            } catch (IOException | EnrolmentRejectedException | WrongClusterException e) {
                 throw new IllegalStateException(name + " has ended", e);
             }
         });
     }
 
     private void run(DataDirectory directory, JoinToken token, List<String> managers)
-            throws IOException, EnrolmentRefusedException, WrongClusterException, InterruptedException {
+            throws IOException, EnrolmentRejectedException, WrongClusterException, InterruptedException {
         Random random = new Random();
         String id = directory.nodeId(random);
         JoinResult joined = new JoinRequest(directory, id, name, Optional.of(NodeRole.WORKER), token, managers)
@@ -84,7 +84,7 @@ final class SimulatedNode implements AutoCloseable {
                         new TaskRegistry(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
                 TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dial);
                 ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
-            cluster.update(record -> record.joined(clusterId).served(joined.clusterEpoch(), joined.index()));
+            cluster.update(record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index()));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
                     new QueryHandler(runtime, streams, tasks), images, new RouteAssembler(), dial, settings, random, _ -> {},
                     () -> "", Optional::empty).run();
@@ -100,7 +100,7 @@ final class SimulatedNode implements AutoCloseable {
                 .setNanoCpus(8_000_000_000L)
                 .setMemoryBytes(32L << 30)
                 .setRuntime(runtime.describe().runtime())
-                .setFeatureLevel(FeatureLevel.OWN)
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .setTrafficAddress("127.0.0.1:1")
                 .build();
     }
@@ -109,7 +109,7 @@ final class SimulatedNode implements AutoCloseable {
         while (dead && !Thread.currentThread().isInterrupted()) {
             LockSupport.park();
         }
-        return ManagerConnection.to(address, tls).intercept(new SilentWhenDead()).build();
+        return ManagerConnection.channelBuilder(address, tls).intercept(new SilentWhenDead()).build();
     }
 
     private final class SilentWhenDead implements ClientInterceptor {

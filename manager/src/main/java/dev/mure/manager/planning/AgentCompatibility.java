@@ -28,9 +28,9 @@ public final class AgentCompatibility {
      * Returns the fields of a spec that an agent might not support. Placement is excluded, because agents do not
      * evaluate it.
      */
-    public static NewFields wanted(TaskSpec spec) {
-        NewFields fields = NewFields.in(spec.hasPlacement() ? spec.toBuilder().clearPlacement().build() : spec);
-        return spec.getResources().getLimits().getNanoCpus() == 0 ? fields : fields.and(CPU_LIMIT);
+    public static NewFields requiredFields(TaskSpec spec) {
+        NewFields fields = NewFields.of(spec.hasPlacement() ? spec.toBuilder().clearPlacement().build() : spec);
+        return spec.getResources().getLimits().getNanoCpus() == 0 ? fields : fields.with(CPU_LIMIT);
     }
 
     /**
@@ -38,37 +38,37 @@ public final class AgentCompatibility {
      *
      * @param required the result of {@link #requiredFields}
      */
-    public static Optional<PlacementFailure> obstacle(NodeDescription agent, NewFields wanted) {
-        if (FeatureLevel.of(agent.getFeatureLevel()) < wanted.level()) {
+    public static Optional<PlacementFailure> check(NodeDescription agent, NewFields required) {
+        if (FeatureLevel.of(agent.getFeatureLevel()) < required.level()) {
             return Optional.of(PlacementFailure.OLDER_AGENT);
         }
-        return Collections.disjoint(agent.getUnsupportedList(), wanted.names())
+        return Collections.disjoint(agent.getUnsupportedList(), required.names())
                 ? Optional.empty()
                 : Optional.of(PlacementFailure.UNSUPPORTED);
     }
 
     /** True if the agent can proxy this published port. */
-    public static boolean knows(NodeDescription agent, IngressPort port) {
-        return FeatureLevel.of(agent.getFeatureLevel()) >= NewFields.in(port).level();
+    public static boolean supportsPort(NodeDescription agent, IngressPort port) {
+        return FeatureLevel.of(agent.getFeatureLevel()) >= NewFields.of(port).level();
     }
 
     /**
      * True if the task must not be created on its node. That happens when the agent was downgraded after the task was
      * placed. A task whose container already exists keeps running.
      */
-    public static boolean lacking(ClusterState state, Task task) {
+    public static boolean isUnsupported(ClusterState state, Task task) {
         return state.featureLevel() > FeatureLevel.FIRST
-                && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY)
-                && TaskStates.wanted(task)
+                && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)
+                && TaskStates.isDesired(task)
                 && state.node(task.getNodeId())
-                        .flatMap(node -> obstacle(node.getDescription(), wantedBy(state, task)))
+                        .flatMap(node -> check(node.getDescription(), requiredFieldsOf(state, task)))
                         .isPresent();
     }
 
-    private static NewFields wantedBy(ClusterState state, Task task) {
+    private static NewFields requiredFieldsOf(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
-                .map(AgentCompatibility::wanted)
+                .map(AgentCompatibility::requiredFields)
                 .orElse(NewFields.NONE);
     }
 }

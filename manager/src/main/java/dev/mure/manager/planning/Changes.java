@@ -72,18 +72,18 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         if (delta.restored() || delta.cluster()) {
             return everything(after);
         }
-        NavigableSet<String> services = ids(delta.services().stream().filter(id -> changedItself(before, after, id)));
+        NavigableSet<String> services = ids(delta.services().stream().filter(id -> serviceChanged(before, after, id)));
         NavigableSet<String> tasks = new TreeSet<>(delta.tasks());
-        for (String id : delta.forgotten().keySet()) {
+        for (String id : delta.removedTasks().keySet()) {
             before.task(id).ifPresent(task -> {
                 services.add(task.getServiceId());
-                if (TaskStates.occupies(task)) {
+                if (TaskStates.occupiesNode(task)) {
                     tasks.add(id);
                 }
                 after.tasksOfSlot(task.getServiceId(), task.getSlot()).forEach(other -> tasks.add(other.getId()));
             });
         }
-        ServiceLogins.concerned(after, delta.objects()).map(Task::getId).forEach(tasks::add);
+        ServiceLogins.affectedTasks(after, delta.objects()).map(Task::getId).forEach(tasks::add);
         heldBackByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
         return new Changes(delta.nodes(), services, tasks, delta.objects());
     }
@@ -100,18 +100,18 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         }
         Stream<Task> fencing = removed.stream().filter(id -> !isRemoved(before, id))
                 .flatMap(id -> after.tasksOfService(id).stream())
-                .filter(TaskStates::occupies);
-        Stream<Task> ended = Stream.concat(delta.tasks().stream(), delta.forgotten().keySet().stream())
+                .filter(TaskStates::occupiesNode);
+        Stream<Task> ended = Stream.concat(delta.tasks().stream(), delta.removedTasks().keySet().stream())
                 .flatMap(id -> before.task(id).stream())
-                .filter(task -> TaskStates.occupies(task)
-                        && after.task(task.getId()).filter(TaskStates::occupies).isEmpty()
+                .filter(task -> TaskStates.occupiesNode(task)
+                        && after.task(task.getId()).filter(TaskStates::occupiesNode).isEmpty()
                         && (isRemoved(before, task.getServiceId()) || isRemoved(after, task.getServiceId())));
         Stream<Task> placed = Stream.concat(fencing, ended)
                 .map(Task::getNodeId)
                 .distinct()
                 .flatMap(node -> after.tasksOnNode(node).stream());
-        boolean gone = removed.stream().anyMatch(id -> after.revisionsOf(id).size() < before.revisionsOf(id).size());
-        return Stream.concat(placed, gone ? after.unassignedTasks().stream() : Stream.empty())
+        boolean revisionsDeleted = removed.stream().anyMatch(id -> after.revisionsOf(id).size() < before.revisionsOf(id).size());
+        return Stream.concat(placed, revisionsDeleted ? after.unassignedTasks().stream() : Stream.empty())
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY);
     }
 
@@ -119,7 +119,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return state.service(serviceId).filter(Service::getRemoved).isPresent();
     }
 
-    private static boolean changedItself(ClusterState before, ClusterState after, String serviceId) {
+    private static boolean serviceChanged(ClusterState before, ClusterState after, String serviceId) {
         Optional<Service> service = after.service(serviceId);
         return service.filter(Service::getRemoved).isPresent()
                 || !service.equals(before.service(serviceId))
@@ -134,67 +134,67 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
     }
 
     /** Returns the objects whose timers are due. */
-    public static Changes due(Collection<TimerKey> subjects) {
+    public static Changes due(Collection<TimerKey> timerKeys) {
         return new Changes(
-                ids(subjects, TimerKey.Kind.NODE),
-                ids(subjects, TimerKey.Kind.SERVICE),
-                ids(subjects, TimerKey.Kind.TASK));
+                ids(timerKeys, TimerKey.Kind.NODE),
+                ids(timerKeys, TimerKey.Kind.SERVICE),
+                ids(timerKeys, TimerKey.Kind.TASK));
     }
 
     public boolean isEmpty() {
         return nodes.isEmpty() && services.isEmpty() && tasks.isEmpty() && objects.isEmpty();
     }
 
-    public Changes plus(Changes more) {
+    public Changes plus(Changes other) {
         if (isEmpty()) {
-            return more;
+            return other;
         }
-        return more.isEmpty()
+        return other.isEmpty()
                 ? this
-                : new Changes(union(nodes, more.nodes), union(services, more.services), union(tasks, more.tasks),
-                        union(objects, more.objects));
+                : new Changes(union(nodes, other.nodes), union(services, other.services), union(tasks, other.tasks),
+                        union(objects, other.objects));
     }
 
     /** Returns these changes without the given objects. */
-    Changes without(Set<TimerKey> subjects) {
-        if (subjects.isEmpty() || isEmpty()) {
+    Changes without(Set<TimerKey> timerKeys) {
+        if (timerKeys.isEmpty() || isEmpty()) {
             return this;
         }
-        return new Changes(without(nodes, TimerKey.Kind.NODE, subjects),
-                without(services, TimerKey.Kind.SERVICE, subjects),
-                without(tasks, TimerKey.Kind.TASK, subjects),
+        return new Changes(without(nodes, TimerKey.Kind.NODE, timerKeys),
+                without(services, TimerKey.Kind.SERVICE, timerKeys),
+                without(tasks, TimerKey.Kind.TASK, timerKeys),
                 objects);
     }
 
-    private static SortedSet<String> without(SortedSet<String> ids, TimerKey.Kind kind, Set<TimerKey> subjects) {
-        return ids(ids.stream().filter(id -> !subjects.contains(new TimerKey(kind, id))));
+    private static SortedSet<String> without(SortedSet<String> ids, TimerKey.Kind kind, Set<TimerKey> timerKeys) {
+        return ids(ids.stream().filter(id -> !timerKeys.contains(new TimerKey(kind, id))));
     }
 
     /** Returns the changed nodes that still exist, sorted by id. */
     public List<Node> nodesIn(ClusterState state) {
-        return present(nodes, state::node);
+        return existing(nodes, state::node);
     }
 
     /** Returns the changed tasks that still exist, including those on changed nodes, sorted by id. */
     public List<Task> tasksIn(ClusterState state) {
         if (nodes.isEmpty()) {
-            return present(tasks, state::task);
+            return existing(tasks, state::task);
         }
         SortedSet<String> all = new TreeSet<>(tasks);
         nodes.forEach(node -> state.tasksOnNode(node).forEach(task -> all.add(task.getId())));
-        return present(all, state::task);
+        return existing(all, state::task);
     }
 
     /** Returns the services to re-evaluate as a whole that still exist, sorted by id. */
     public List<Service> servicesIn(ClusterState state) {
-        return present(services, state::service);
+        return existing(services, state::service);
     }
 
     /** Returns the changed services and the services of changed tasks, sorted by id. */
-    public List<Service> concernedServicesIn(ClusterState state) {
+    public List<Service> affectedServicesIn(ClusterState state) {
         SortedSet<String> all = new TreeSet<>(services);
         tasksIn(state).forEach(task -> all.add(task.getServiceId()));
-        return present(all, state::service);
+        return existing(all, state::service);
     }
 
     /**
@@ -217,7 +217,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
      * Uses a loop, which costs a fraction of a stream here: every planner calls this in every pass, usually for one or
      * two objects.
      */
-    private static <T> List<T> present(SortedSet<String> ids, Function<String, Optional<T>> lookup) {
+    private static <T> List<T> existing(SortedSet<String> ids, Function<String, Optional<T>> lookup) {
         List<T> found = new ArrayList<>(ids.size());
         for (String id : ids) {
             lookup.apply(id).ifPresent(found::add);
@@ -225,17 +225,17 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return found;
     }
 
-    private static NavigableSet<String> ids(Collection<TimerKey> subjects, TimerKey.Kind kind) {
-        return ids(subjects.stream().filter(subject -> subject.kind() == kind).map(TimerKey::id));
+    private static NavigableSet<String> ids(Collection<TimerKey> timerKeys, TimerKey.Kind kind) {
+        return ids(timerKeys.stream().filter(key -> key.kind() == kind).map(TimerKey::id));
     }
 
     private static NavigableSet<String> ids(Stream<String> ids) {
         return ids.collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private static SortedSet<String> union(SortedSet<String> some, SortedSet<String> others) {
-        SortedSet<String> all = new TreeSet<>(some);
-        all.addAll(others);
+    private static SortedSet<String> union(SortedSet<String> first, SortedSet<String> second) {
+        SortedSet<String> all = new TreeSet<>(first);
+        all.addAll(second);
         return all;
     }
 }

@@ -27,7 +27,7 @@ import java.util.TreeMap;
 public final class CurrentSpec {
 
     private enum Difference {
-        NONE, PLACEMENT, ANYTHING
+        NONE, PLACEMENT, OTHER
     }
 
     private final ClusterState state;
@@ -35,7 +35,7 @@ public final class CurrentSpec {
     private final Optional<Revision> current;
     private final Optional<TaskSpec> spec;
     private final SortedMap<Long, Difference> differenceByRevision = new TreeMap<>();
-    private final SortedMap<String, Boolean> meetsByNode = new TreeMap<>();
+    private final SortedMap<String, Boolean> meetsPlacementByNode = new TreeMap<>();
 
     public CurrentSpec(ClusterState state, Service service) {
         this.state = state;
@@ -48,17 +48,17 @@ public final class CurrentSpec {
         return service.getRevision();
     }
 
-    public boolean clean(Task task) {
-        return inRun(task)
+    public boolean isUpToDate(Task task) {
+        return isInCurrentRun(task)
                 || switch (differenceByRevision.computeIfAbsent(task.getRevision(), this::difference)) {
                     case NONE -> true;
-                    case PLACEMENT -> isWellPlaced(task);
-                    case ANYTHING -> false;
+                    case PLACEMENT -> isOnEligibleNode(task);
+                    case OTHER -> false;
                 };
     }
 
     /** True if the task has the current revision or, in a job, an earlier revision of the same run. */
-    public boolean inRun(Task task) {
+    public boolean isInCurrentRun(Task task) {
         return task.getRevision() == service.getRevision()
                 || (service.hasJob() && run(state, service.getId(), task.getRevision()) == run());
     }
@@ -83,56 +83,56 @@ public final class CurrentSpec {
      */
     public boolean continuesRun(TaskSpec next) {
         return service.hasJob() && spec
-                .filter(present -> !present.getPlacement().equals(next.getPlacement())
-                        && equal(present.toBuilder().setPlacement(next.getPlacement()).build(),
+                .filter(currentSpec -> !currentSpec.getPlacement().equals(next.getPlacement())
+                        && equal(currentSpec.toBuilder().setPlacement(next.getPlacement()).build(),
                                 next.toBuilder().setPlacement(next.getPlacement()).build()))
                 .isPresent();
     }
 
     private Difference difference(long number) {
         Optional<Revision> revision = state.revision(service.getId(), number);
-        if (spec.isEmpty() || revision.isEmpty() || !sameImage(revision.get(), current.orElseThrow())) {
-            return Difference.ANYTHING;
+        if (spec.isEmpty() || revision.isEmpty() || !hasSameImage(revision.get(), current.orElseThrow())) {
+            return Difference.OTHER;
         }
         Optional<TaskSpec> other = revision.map(Revision::getTask);
         if (equal(other.get(), spec.get())) {
             return Difference.NONE;
         }
-        return equal(anywhere(other.get()), anywhere(spec.get())) ? Difference.PLACEMENT : Difference.ANYTHING;
+        return equal(withoutNodeSelection(other.get()), withoutNodeSelection(spec.get())) ? Difference.PLACEMENT : Difference.OTHER;
     }
 
     /** True if the tasks of two revisions of a service are interchangeable. */
-    public static boolean equal(Revision some, Revision other) {
-        return sameImage(some, other) && equal(some.getTask(), other.getTask());
+    public static boolean equal(Revision first, Revision other) {
+        return hasSameImage(first, other) && equal(first.getTask(), other.getTask());
     }
 
     /**
      * Unless the tag is known to have moved, equal image names mean the same image, whichever digest each engine
      * resolved.
      */
-    private static boolean sameImage(Revision some, Revision other) {
-        Revision newer = some.getNumber() > other.getNumber() ? some : other;
-        return !newer.getTagMoved() || some.getImageDigest().equals(other.getImageDigest());
+    private static boolean hasSameImage(Revision first, Revision other) {
+        Revision newer = first.getNumber() > other.getNumber() ? first : other;
+        return !newer.getTagMoved() || first.getImageDigest().equals(other.getImageDigest());
     }
 
     /**
      * True if a new revision differs from one of the older revisions only in its image digest, ignoring node selection.
      */
-    public static boolean tagMoved(Collection<Revision> older, TaskSpec task, String digest) {
+    public static boolean hasTagMoved(Collection<Revision> older, TaskSpec task, String digest) {
         return !digest.isEmpty() && older.stream()
                 .anyMatch(revision -> !revision.getImageDigest().equals(digest)
-                        && equal(anywhere(revision.getTask()), anywhere(task)));
+                        && equal(withoutNodeSelection(revision.getTask()), withoutNodeSelection(task)));
     }
 
     /** True if changing from one spec to the other replaces every task, regardless of its node. */
     public static boolean replacesAllTasks(TaskSpec before, TaskSpec after) {
-        return !equal(anywhere(before), anywhere(after));
+        return !equal(withoutNodeSelection(before), withoutNodeSelection(after));
     }
 
     /** Compares specs, allowing for the several names of one image. */
-    private static boolean equal(TaskSpec some, TaskSpec other) {
-        return some.equals(other) || (ImageName.same(some.getContainer().getImage(), other.getContainer().getImage())
-                && withImageOf(some, other).equals(other));
+    private static boolean equal(TaskSpec first, TaskSpec other) {
+        return first.equals(other) || (ImageName.isSameImage(first.getContainer().getImage(), other.getContainer().getImage())
+                && withImageOf(first, other).equals(other));
     }
 
     /** Returns the spec with the other spec's spelling of the image. */
@@ -146,19 +146,19 @@ public final class CurrentSpec {
      * Clears the placement fields that apply to a single node. Spread preferences and the per-node limit stay, because
      * they concern all tasks together: changing them reschedules all tasks, as in Docker.
      */
-    private static TaskSpec anywhere(TaskSpec spec) {
+    private static TaskSpec withoutNodeSelection(TaskSpec spec) {
         Placement shared = spec.getPlacement().toBuilder().clearConstraints().clearPlatforms().clearVolumesElsewhere()
                 .build();
         return spec.toBuilder().setPlacement(shared).build();
     }
 
-    private boolean isWellPlaced(Task task) {
-        return meetsByNode.computeIfAbsent(task.getNodeId(), this::meetsPlacement);
+    private boolean isOnEligibleNode(Task task) {
+        return meetsPlacementByNode.computeIfAbsent(task.getNodeId(), this::meetsPlacement);
     }
 
     private boolean meetsPlacement(String nodeId) {
         Optional<Node> node = state.node(nodeId);
-        return spec.isPresent() && node.isPresent() && Constraints.met(spec.get().getPlacement(), node.get())
-                && Platforms.of(current.orElseThrow()).metBy(node.get());
+        return spec.isPresent() && node.isPresent() && Constraints.areMet(spec.get().getPlacement(), node.get())
+                && Platforms.of(current.orElseThrow()).isMetBy(node.get());
     }
 }

@@ -25,10 +25,10 @@ import java.util.OptionalLong;
  */
 public final class DisruptionBudget {
 
-    private static final long DEFAULT_START_MILLIS = 5 * 60_000;
+    private static final long DEFAULT_START_DEADLINE_MILLIS = 5 * 60_000;
 
     /** The number of consecutive restarts that counts as a crash loop. */
-    private static final int CRASH_LOOP = 3;
+    private static final int CRASH_LOOP_RESTARTS = 3;
 
     private final ClusterState state;
     private final Service service;
@@ -46,14 +46,14 @@ public final class DisruptionBudget {
         this.state = state;
         this.service = service;
         this.rollout = state.rollout(service.getId());
-        this.policy = rollout.filter(RolloutStates::underWay).map(Rollout::getPolicy).orElse(service.getUpdate());
+        this.policy = rollout.filter(RolloutStates::isInProgress).map(Rollout::getPolicy).orElse(service.getUpdate());
         this.slots = slots;
         this.nowMillis = nowMillis;
     }
 
     /** Returns how many running slots may be stopped now; negative if more than allowed are already unavailable. */
-    public int left() {
-        return allowed() - (int) slots.stream().filter(this::counts).count();
+    public int remaining() {
+        return allowed() - (int) slots.stream().filter(this::countsAsUnavailable).count();
     }
 
     /**
@@ -63,13 +63,13 @@ public final class DisruptionBudget {
     public OptionalLong growsAtMillis() {
         return service.hasMaxUnavailable()
                 ? OptionalLong.empty()
-                : slots.stream().filter(this::counts).mapToLong(this::timeoutEndsMillis).min();
+                : slots.stream().filter(this::countsAsUnavailable).mapToLong(this::recoveryDeadlineMillis).min();
     }
 
     /** Returns the time that a new task has for preparation, and again for starting. */
     public static long startDeadlineMillis(UpdateConfig policy) {
         long millis = StateTime.millis(policy.getStartDeadline());
-        return millis > 0 ? millis : DEFAULT_START_MILLIS;
+        return millis > 0 ? millis : DEFAULT_START_DEADLINE_MILLIS;
     }
 
     /** Returns how many slots a policy lets be updated concurrently: 1 if unset, and all for a count of 0. */
@@ -87,43 +87,43 @@ public final class DisruptionBudget {
                 : lanes(policy.getParallelism(), slots.size());
     }
 
-    private boolean counts(Slot slot) {
-        boolean runs = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task));
-        return !runs && !slot.wanted().isEmpty() && (service.hasMaxUnavailable() || mayComeBack(slot));
+    private boolean countsAsUnavailable(Slot slot) {
+        boolean running = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
+        return !running && !slot.desiredTasks().isEmpty() && (service.hasMaxUnavailable() || mayRecover(slot));
     }
 
-    private boolean mayComeBack(Slot slot) {
-        List<Task> wanted = slot.wanted();
+    private boolean mayRecover(Slot slot) {
+        List<Task> desiredTasks = slot.desiredTasks();
         Optional<SlotProgress> progress = rollout.stream()
                 .flatMap(update -> update.getSlotsList().stream())
-                .filter(known -> known.getSlot() == slot.number())
+                .filter(entry -> entry.getSlot() == slot.number())
                 .findFirst();
-        boolean givenUp = progress
-                .filter(known -> !known.getFailedTaskId().isEmpty() && known.getSettledClockMillis() > 0)
+        boolean failed = progress
+                .filter(entry -> !entry.getFailedTaskId().isEmpty() && entry.getSettledClockMillis() > 0)
                 .isPresent();
-        boolean crashes = wanted.stream().anyMatch(task -> task.getRestart().getInARow() >= CRASH_LOOP);
-        boolean begun = progress.filter(known -> known.getStartedClockMillis() > 0).isPresent();
-        boolean placed = wanted.stream().anyMatch(task -> !waitsForAPlace(task) && !EffectiveTaskState.lost(state, task));
-        return !givenUp && !crashes && (begun || placed) && nowMillis < timeoutEndsMillis(slot);
+        boolean crashLooping = desiredTasks.stream().anyMatch(task -> task.getRestart().getInARow() >= CRASH_LOOP_RESTARTS);
+        boolean stepStarted = progress.filter(entry -> entry.getStartedClockMillis() > 0).isPresent();
+        boolean placed = desiredTasks.stream().anyMatch(task -> !isUnschedulable(task) && !EffectiveTaskState.isLost(state, task));
+        return !failed && !crashLooping && (stepStarted || placed) && nowMillis < recoveryDeadlineMillis(slot);
     }
 
     /**
      * True if the scheduler found no node for the task, or its restart delay has not elapsed. A task that was only just
      * created is excluded, because it may be placed at any moment.
      */
-    private boolean waitsForAPlace(Task task) {
-        return EffectiveTaskState.unassigned(task) && (!task.getStatus().getError().isEmpty()
+    private boolean isUnschedulable(Task task) {
+        return EffectiveTaskState.isUnassigned(task) && (!task.getStatus().getError().isEmpty()
                 || RestartDelay.endMillis(state, task) > nowMillis);
     }
 
     /** The deadline counts from the slot's last status update, or from the end of a shutdown delay. */
-    private long timeoutEndsMillis(Slot slot) {
+    private long recoveryDeadlineMillis(Slot slot) {
         return startDeadlineMillis(policy) + slot.tasks().stream().mapToLong(this::lastActiveMillis).max().orElse(0);
     }
 
     private long lastActiveMillis(Task task) {
-        long seen = task.getStatus().getClockMillis();
-        long delay = task.hasLeaving() && EffectiveTaskState.runs(state, task) ? ShutdownDelay.millis(service) : 0;
-        return delay == 0 ? seen : Math.max(seen, task.getLeaving().getClockMillis() + delay);
+        long statusMillis = task.getStatus().getClockMillis();
+        long delay = task.hasLeaving() && EffectiveTaskState.isRunning(state, task) ? ShutdownDelay.millis(service) : 0;
+        return delay == 0 ? statusMillis : Math.max(statusMillis, task.getLeaving().getClockMillis() + delay);
     }
 }

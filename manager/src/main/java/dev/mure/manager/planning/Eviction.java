@@ -20,20 +20,20 @@ public final class Eviction {
      * that cannot create the task. A task that a placement-only update left in place is judged by the new constraints.
      * A job's task that may have started is not moved: it finishes where it is.
      */
-    public static boolean due(ClusterState state, Task task) {
-        if (TaskStates.ended(task)) {
+    public static boolean isDue(ClusterState state, Task task) {
+        if (TaskStates.isTerminal(task)) {
             return false;
         }
         if (isStartedJob(state, task)) {
             // The task would never finish under this agent. But the previous agent may have started it, so moving it
             // may run it twice.
-            return AgentCompatibility.lacking(state, task)
+            return AgentCompatibility.isUnsupported(state, task)
                     && EffectiveTaskState.restartPolicy(state, task).getCondition() != RestartPolicy.Condition.NONE;
         }
         return state.node(task.getNodeId())
                 .filter(node -> node.getAvailability() == Node.Availability.DRAIN
-                        || !(meets(state, task, node) || leftInPlace(state, task))
-                        || AgentCompatibility.lacking(state, task))
+                        || !(meetsConstraints(state, task, node) || wasLeftInPlace(state, task))
+                        || AgentCompatibility.isUnsupported(state, task))
                 .isPresent();
     }
 
@@ -42,35 +42,35 @@ public final class Eviction {
      * without having reported that yet.
      */
     public static boolean isStartedJob(ClusterState state, Task task) {
-        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !EffectiveTaskState.unassigned(task)
+        return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !EffectiveTaskState.isUnassigned(task)
                 && state.service(task.getServiceId()).filter(Service::hasJob).isPresent();
     }
 
     /**
      * True if the task is a started job that stays on a node which is drained or no longer meets the job's constraints.
      */
-    public static boolean finishesFirst(ClusterState state, Task task) {
-        return isStartedJob(state, task) && !TaskStates.ended(task) && !due(state, task)
+    public static boolean isDeferredForJob(ClusterState state, Task task) {
+        return isStartedJob(state, task) && !TaskStates.isTerminal(task) && !isDue(state, task)
                 && state.node(task.getNodeId())
                         .filter(node -> node.getAvailability() == Node.Availability.DRAIN || state
                                 .service(task.getServiceId())
                                 .flatMap(state::currentRevision)
-                                .filter(revision -> !Constraints.met(revision.getTask().getPlacement(), node))
+                                .filter(revision -> !Constraints.areMet(revision.getTask().getPlacement(), node))
                                 .isPresent())
                         .isPresent();
     }
 
-    private static boolean leftInPlace(ClusterState state, Task task) {
+    private static boolean wasLeftInPlace(ClusterState state, Task task) {
         return state.service(task.getServiceId())
                 .filter(service -> service.getRevision() != task.getRevision()
-                        && new CurrentSpec(state, service).clean(task))
+                        && new CurrentSpec(state, service).isUpToDate(task))
                 .isPresent();
     }
 
-    private static boolean meets(ClusterState state, Task task, Node node) {
+    private static boolean meetsConstraints(ClusterState state, Task task, Node node) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
-                .filter(spec -> !Constraints.met(spec.getPlacement(), node))
+                .filter(spec -> !Constraints.areMet(spec.getPlacement(), node))
                 .isEmpty();
     }
 }

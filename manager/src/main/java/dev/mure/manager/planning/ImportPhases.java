@@ -25,7 +25,7 @@ public final class ImportPhases {
         return service.getArrival().getPhase() == Arrival.Phase.STARTED;
     }
 
-    public static boolean isUnderWay(Service service) {
+    public static boolean isInProgress(Service service) {
         return isHeld(service) || isStarted(service);
     }
 
@@ -33,9 +33,9 @@ public final class ImportPhases {
      * Returns the id of the node that a task is pinned to, permanently or until its service's import completes; empty
      * if there is none.
      */
-    public static String onlyNodeOf(ClusterState state, Task task) {
+    public static String pinnedNodeId(ClusterState state, Task task) {
         return state.service(task.getServiceId())
-                .filter(service -> isUnderWay(service) && service.hasReplicated()
+                .filter(service -> isInProgress(service) && service.hasReplicated()
                         && task.getSlot() <= service.getArrival().getNodeIdsCount())
                 .map(service -> service.getArrival().getNodeIds(task.getSlot() - 1))
                 .orElse(task.getOnlyNodeId());

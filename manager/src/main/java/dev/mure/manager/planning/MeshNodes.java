@@ -10,7 +10,7 @@ public final class MeshNodes {
     private MeshNodes() {}
 
     /** Returns the reason why a node cannot join the mesh, whether or not any networks exist; empty if it can. */
-    public static Optional<String> trouble(Node node) {
+    public static Optional<String> problem(Node node) {
         NetworkMembership networks = node.getDescription().getNetworks();
         if (!networks.getTrouble().isEmpty()) {
             return Optional.of(networks.getTrouble());
@@ -24,7 +24,7 @@ public final class MeshNodes {
     }
 
     /** True if other nodes can currently reach the node's networks. */
-    public static boolean takesPart(Node node) {
-        return node.getMeshNumber() != 0 && trouble(node).isEmpty();
+    public static boolean isMember(Node node) {
+        return node.getMeshNumber() != 0 && problem(node).isEmpty();
     }
 }

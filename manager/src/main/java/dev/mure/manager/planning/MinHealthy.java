@@ -18,14 +18,14 @@ public final class MinHealthy {
      * displace a working one.
      */
     public static long millis(ClusterState state, UpdateConfig policy, Task task) {
-        long told = StateTime.millis(policy.getMinHealthy());
-        return told == 0 && !isChecked(state, task) && runsBesideAnother(state, task) ? monitorMillis(policy) : told;
+        long configured = StateTime.millis(policy.getMinHealthy());
+        return configured == 0 && !hasHealthCheck(state, task) && runsAlongsideAnother(state, task) ? monitorMillis(policy) : configured;
     }
 
     /** Returns the upper bound of {@link #millis} for tasks under this policy. Deadlines must allow for this time. */
-    public static long mostMillis(UpdateConfig policy) {
-        long told = StateTime.millis(policy.getMinHealthy());
-        return told > 0 ? told : switch (policy.getOrder()) {
+    public static long maxMillis(UpdateConfig policy) {
+        long configured = StateTime.millis(policy.getMinHealthy());
+        return configured > 0 ? configured : switch (policy.getOrder()) {
             case START_FIRST, AUTO -> monitorMillis(policy);
             case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> 0;
         };
@@ -36,15 +36,15 @@ public final class MinHealthy {
         return millis > 0 ? millis : DEFAULT_MONITOR_MILLIS;
     }
 
-    private static boolean runsBesideAnother(ClusterState state, Task task) {
+    private static boolean runsAlongsideAnother(ClusterState state, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .anyMatch(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.serves(state, other)
-                        && EffectiveTaskState.runs(state, other));
+                .anyMatch(other -> !other.getId().equals(task.getId()) && EffectiveTaskState.mayBeRunning(state, other)
+                        && EffectiveTaskState.isRunning(state, other));
     }
 
     /** True if the service's spec defines a health check. A health check defined by the image is not visible here. */
-    private static boolean isChecked(ClusterState state, Task task) {
+    private static boolean hasHealthCheck(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
                 .filter(spec -> spec.getContainer().getHealth().getTestCount() > 1)

@@ -29,7 +29,7 @@ public final class NeededImages {
                     digests.add(image.substring(at + 1));
                 } else if (revision.getImageDigest().isEmpty()) {
                     // The digest is unknown, so keep whichever image the tag resolves to on an engine.
-                    names.add(ImageName.parse(image).full());
+                    names.add(ImageName.parse(image).fullyQualified());
                 }
                 digests.add(revision.getImageDigest());
             }
@@ -37,7 +37,7 @@ public final class NeededImages {
         return images.stream().filter(image -> {
             int at = image.indexOf('@');
             return at > 0 && !digests.contains(image.substring(at + 1))
-                    && !names.contains(ImageName.parse(image.substring(0, at)).full());
+                    && !names.contains(ImageName.parse(image.substring(0, at)).fullyQualified());
         }).toList();
     }
 }

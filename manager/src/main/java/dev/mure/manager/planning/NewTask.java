@@ -17,7 +17,7 @@ public final class NewTask {
      * if its predecessor is.
      */
     public static Task.Builder heldBack(IdSource ids, SlotId slot, long revision, Optional<Task> predecessor) {
-        Task.Builder task = in(ids, slot, revision, TaskState.TASK_STATE_READY);
+        Task.Builder task = pendingTask(ids, slot, revision, TaskState.TASK_STATE_READY);
         predecessor.ifPresent(old -> task.setPredecessorId(old.getId()).setOnlyNodeId(old.getOnlyNodeId()));
         return task;
     }
@@ -26,11 +26,11 @@ public final class NewTask {
      * Builds a held-back task that replaces one that never started. The restart delay and the count of consecutive
      * restarts carry over.
      */
-    public static Task.Builder inPlaceOf(IdSource ids, Task task, long revision) {
-        Task.Builder next = in(ids, new SlotId(task.getServiceId(), task.getSlot()), revision,
+    public static Task.Builder replacing(IdSource ids, Task task, long revision) {
+        Task.Builder replacement = pendingTask(ids, new SlotId(task.getServiceId(), task.getSlot()), revision,
                 TaskState.TASK_STATE_READY).setPredecessorId(task.getPredecessorId())
                 .setOnlyNodeId(task.getOnlyNodeId());
-        return task.hasRestart() ? next.setRestart(task.getRestart()) : next;
+        return task.hasRestart() ? replacement.setRestart(task.getRestart()) : replacement;
     }
 
     /**
@@ -38,7 +38,7 @@ public final class NewTask {
      *
      * @param fenced true if a task of a removed service may still use the data; the new task is then held back too
      */
-    public static Task.Builder first(IdSource ids, SlotId slot, Service service, boolean fenced) {
+    public static Task.Builder firstInSlot(IdSource ids, SlotId slot, Service service, boolean fenced) {
         return fenced || ImportPhases.isHeld(service)
                 ? heldBack(ids, slot, service.getRevision(), Optional.empty())
                 : running(ids, slot, service.getRevision());
@@ -46,10 +46,10 @@ public final class NewTask {
 
     /** Builds a task that starts immediately. */
     public static Task.Builder running(IdSource ids, SlotId slot, long revision) {
-        return in(ids, slot, revision, TaskState.TASK_STATE_RUNNING);
+        return pendingTask(ids, slot, revision, TaskState.TASK_STATE_RUNNING);
     }
 
-    private static Task.Builder in(IdSource ids, SlotId slot, long revision, TaskState desired) {
+    private static Task.Builder pendingTask(IdSource ids, SlotId slot, long revision, TaskState desired) {
         return Task.newBuilder()
                 .setId(ids.next())
                 .setServiceId(slot.serviceId())

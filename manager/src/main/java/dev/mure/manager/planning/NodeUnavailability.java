@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param description for example {@code drained}, {@code down since 2026-11-23T02:49:24Z}, or the problem that the
  *     agent reports about the container engine
  */
-public record NodeUnavailability(Kind kind, String words) {
+public record NodeUnavailability(Kind kind, String description) {
 
     /** Classifies the reason by the remedy that it needs. */
     public enum Kind {
@@ -39,6 +39,6 @@ public record NodeUnavailability(Kind kind, String words) {
 
     /** Formats the reason as a clause about the named node, such as {@code n1 is drained}. */
     public String of(String node) {
-        return kind == Kind.ENGINE ? "on " + node + " " + words : node + " is " + words;
+        return kind == Kind.ENGINE ? "on " + node + " " + description : node + " is " + description;
     }
 }

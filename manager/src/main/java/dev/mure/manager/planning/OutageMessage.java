@@ -12,22 +12,22 @@ import java.util.Optional;
  */
 public final class OutageMessage {
 
-    private static final String BEGIN = "agent not heard from since ";
-    private static final String END = ", longer than the grace of ";
+    private static final String PREFIX = "agent not heard from since ";
+    private static final String GRACE_SEPARATOR = ", longer than the grace of ";
 
     private OutageMessage() {}
 
-    public static String message(Instant since, long graceMillis) {
-        return BEGIN + since + END
+    public static String format(Instant since, long graceMillis) {
+        return PREFIX + since + GRACE_SEPARATOR
                 + Duration.ofMillis(graceMillis).toString().substring(2).toLowerCase(Locale.ROOT);
     }
 
     /** Returns the start of the outage; empty if the node's message is not an outage message. */
     public static Optional<String> since(Node node) {
         String message = node.getMessage();
-        int end = message.indexOf(END);
-        return message.startsWith(BEGIN) && end > 0
-                ? Optional.of(message.substring(BEGIN.length(), end))
+        int end = message.indexOf(GRACE_SEPARATOR);
+        return message.startsWith(PREFIX) && end > 0
+                ? Optional.of(message.substring(PREFIX.length(), end))
                 : Optional.empty();
     }
 }

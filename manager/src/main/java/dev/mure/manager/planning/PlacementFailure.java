@@ -32,7 +32,7 @@ public enum PlacementFailure {
     DATA_IN_USE;
 
     /** Describes this failure on the given number of nodes, in Docker's wording. */
-    public String on(int count) {
+    public String describe(int count) {
         String nodes = count == 1 ? "1 node" : count + " nodes";
         return switch (this) {
             case NOT_AVAILABLE -> nodes + " not available for new tasks";

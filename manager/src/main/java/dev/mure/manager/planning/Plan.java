@@ -26,14 +26,14 @@ import java.util.TreeMap;
 public record Plan(List<Mutation> mutations, Wakeups wakeups) {
 
     /** The plan without mutations or wake-ups. */
-    public static final Plan NOTHING = new Plan(List.of(), Wakeups.NONE);
+    public static final Plan EMPTY = new Plan(List.of(), Wakeups.NONE);
 
     public Plan {
         mutations = List.copyOf(mutations);
     }
 
     /** Accumulates a plan. Most methods are shorthand for one mutation. */
-    public static final class Draft {
+    public static final class Builder {
         private final List<Mutation> mutations = new ArrayList<>();
         private final TreeMap<TimerKey, Long> wakeups = new TreeMap<>();
 
@@ -41,7 +41,7 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
             add(Mutation.newBuilder().setCreateTask(task));
         }
 
-        public void desire(Task task, TaskState state) {
+        public void setDesiredState(Task task, TaskState state) {
             add(Mutation.newBuilder()
                     .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(state)));
         }
@@ -62,8 +62,8 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
          * Cancels a task that is no longer needed. A task that was only prepared is removed, so that it does not appear
          * in the slot's history.
          */
-        public void takeBack(Task task) {
-            desire(task, task.getDesired().getState() == TaskState.TASK_STATE_READY
+        public void cancel(Task task) {
+            setDesiredState(task, task.getDesired().getState() == TaskState.TASK_STATE_READY
                     ? TaskState.TASK_STATE_REMOVE
                     : TaskState.TASK_STATE_SHUTDOWN);
         }
@@ -72,7 +72,7 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
         public void remove(Slot slot) {
             for (Task task : slot.tasks()) {
                 if (task.getDesired().getState() != TaskState.TASK_STATE_REMOVE) {
-                    desire(task, TaskState.TASK_STATE_REMOVE);
+                    setDesiredState(task, TaskState.TASK_STATE_REMOVE);
                 }
             }
         }
@@ -86,12 +86,12 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
                             .addAllGenericResources(resources)));
         }
 
-        public void meshNumber(String nodeId, int number) {
+        public void setMeshNumber(String nodeId, int number) {
             add(Mutation.newBuilder()
                     .setSetMeshNumber(SetMeshNumber.newBuilder().setNodeId(nodeId).setNumber(number)));
         }
 
-        public void virtualIps(String serviceId, List<NetworkAddress> addresses) {
+        public void setVirtualIps(String serviceId, List<NetworkAddress> addresses) {
             add(Mutation.newBuilder()
                     .setSetVirtualIps(
                             SetVirtualIps.newBuilder().setServiceId(serviceId).addAllAddresses(addresses)));
@@ -143,36 +143,36 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
             add(Mutation.newBuilder().setRemoveObject(id));
         }
 
-        public void nodeState(String nodeId, NodeState state, String message) {
+        public void setNodeState(String nodeId, NodeState state, String message) {
             add(Mutation.newBuilder()
                     .setSetNodeState(SetNodeState.newBuilder().setNodeId(nodeId).setState(state).setMessage(message)));
         }
 
         /** Schedules the object to be reconciled again at the given state time. The earliest time wins. */
-        public void wake(TimerKey subject, long atMillis) {
-            wakeups.merge(subject, atMillis, Math::min);
+        public void wakeAt(TimerKey key, long atMillis) {
+            wakeups.merge(key, atMillis, Math::min);
         }
 
         /**
          * Defers the object's remaining work, which is too much for one plan, to the next round. That round follows
          * immediately.
          */
-        public void goOn(TimerKey subject) {
-            wake(subject, Wakeups.NEXT_ROUND);
+        public void continueNextRound(TimerKey key) {
+            wakeAt(key, Wakeups.NEXT_ROUND);
         }
 
         /**
          * Ends the planner's part in this round: it does not run again, whatever changes. The next round follows
          * immediately and passes it the given object, from which the planner must work out where to continue.
          */
-        public void rest(TimerKey subject) {
-            wake(subject, Wakeups.REST);
+        public void yieldRound(TimerKey key) {
+            wakeAt(key, Wakeups.YIELD_ROUND);
         }
 
         /** Appends another plan. */
-        public void add(Draft more) {
-            mutations.addAll(more.mutations);
-            more.wakeups.forEach(this::wake);
+        public void add(Builder other) {
+            mutations.addAll(other.mutations);
+            other.wakeups.forEach(this::wakeAt);
         }
 
         private void add(Mutation.Builder mutation) {
@@ -180,7 +180,7 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
         }
 
         public Plan build() {
-            return mutations.isEmpty() && wakeups.isEmpty() ? NOTHING : new Plan(mutations, new Wakeups(wakeups));
+            return mutations.isEmpty() && wakeups.isEmpty() ? EMPTY : new Plan(mutations, new Wakeups(wakeups));
         }
     }
 }

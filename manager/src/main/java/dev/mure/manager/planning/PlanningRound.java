@@ -45,37 +45,37 @@ public final class PlanningRound {
     public Plan run(ClusterState state, Changes changed, long nowMillis) {
         List<Mutation> mutations = new ArrayList<>();
         TreeMap<TimerKey, Long> wakeups = new TreeMap<>();
-        Changes[] unseen = new Changes[planners.size()];
-        Arrays.fill(unseen, changed);
-        List<Set<TimerKey>> putOff = planners.stream().<Set<TimerKey>>map(_ -> new HashSet<>()).toList();
-        boolean[] rests = new boolean[planners.size()];
+        Changes[] pending = new Changes[planners.size()];
+        Arrays.fill(pending, changed);
+        List<Set<TimerKey>> deferred = planners.stream().<Set<TimerKey>>map(_ -> new HashSet<>()).toList();
+        boolean[] yielded = new boolean[planners.size()];
         ClusterState current = state;
-        for (int pass = 0; anyUnseen(unseen); pass++) {
+        for (int pass = 0; anyPending(pending); pass++) {
             if (pass == MAX_PASSES) {
                 throw new IllegalStateException("planners found no fixed point; the last decisions were "
                         + mutations.subList(Math.max(0, mutations.size() - 10), mutations.size()));
             }
-            for (int i = 0; i < unseen.length; i++) {
-                Changes toSee = unseen[i].without(putOff.get(i));
-                unseen[i] = Changes.NONE;
-                if (rests[i] || toSee.isEmpty()) {
+            for (int i = 0; i < pending.length; i++) {
+                Changes toReconcile = pending[i].without(deferred.get(i));
+                pending[i] = Changes.NONE;
+                if (yielded[i] || toReconcile.isEmpty()) {
                     continue;
                 }
-                Plan plan = planners.get(i).plan(current, toSee, nowMillis);
-                for (Map.Entry<TimerKey, Long> wakeup : plan.wakeups().at().entrySet()) {
-                    rests[i] |= wakeup.getValue() == Wakeups.REST;
-                    boolean nextRound = wakeup.getValue() <= Wakeups.REST;
+                Plan plan = planners.get(i).plan(current, toReconcile, nowMillis);
+                for (Map.Entry<TimerKey, Long> wakeup : plan.wakeups().times().entrySet()) {
+                    yielded[i] |= wakeup.getValue() == Wakeups.YIELD_ROUND;
+                    boolean nextRound = wakeup.getValue() <= Wakeups.YIELD_ROUND;
                     if (nextRound) {
-                        putOff.get(i).add(wakeup.getKey());
+                        deferred.get(i).add(wakeup.getKey());
                     }
                     wakeups.merge(wakeup.getKey(), nextRound ? nowMillis : wakeup.getValue(), Math::min);
                 }
                 if (!plan.mutations().isEmpty()) {
                     mutations.addAll(plan.mutations());
                     ApplyResult applied = Applier.applyAhead(current, transaction(current, plan.mutations(), nowMillis));
-                    Changes news = Changes.between(current, applied.delta(), applied.state());
+                    Changes newChanges = Changes.between(current, applied.delta(), applied.state());
                     current = applied.state();
-                    addToEach(unseen, news);
+                    addToEach(pending, newChanges);
                 }
             }
         }
@@ -86,20 +86,20 @@ public final class PlanningRound {
      * Adds new changes to each planner's pending changes. Adjacent planners usually have equal pending changes, so they
      * share the merged result.
      */
-    private static void addToEach(Changes[] unseen, Changes news) {
-        Changes known = Changes.NONE;
-        Changes sum = news;
-        for (int i = 0; i < unseen.length; i++) {
-            if (!unseen[i].equals(known)) {
-                known = unseen[i];
-                sum = known.plus(news);
+    private static void addToEach(Changes[] pending, Changes newChanges) {
+        Changes previous = Changes.NONE;
+        Changes merged = newChanges;
+        for (int i = 0; i < pending.length; i++) {
+            if (!pending[i].equals(previous)) {
+                previous = pending[i];
+                merged = previous.plus(newChanges);
             }
-            unseen[i] = sum;
+            pending[i] = merged;
         }
     }
 
-    private static boolean anyUnseen(Changes[] unseen) {
-        for (Changes changes : unseen) {
+    private static boolean anyPending(Changes[] pending) {
+        for (Changes changes : pending) {
             if (!changes.isEmpty()) {
                 return true;
             }

@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 /** Lists the ports that managers and agents use themselves. */
 public final class ReservedPorts {
 
-    private static final int FIRST_USUAL = 7370;
-    private static final int LAST_USUAL = 7373;
+    private static final int FIRST_DEFAULT_PORT = 7370;
+    private static final int LAST_DEFAULT_PORT = 7373;
 
     public static final String EVERY_NODE = "every node";
 
@@ -23,15 +23,15 @@ public final class ReservedPorts {
      * port.
      */
     public static Map<Integer, String> of(ClusterState state) {
-        Map<Integer, String> places = new HashMap<>();
+        Map<Integer, String> locations = new HashMap<>();
         for (Node node : state.nodes()) {
             Stream.of(node.getManager().getRaftAddress(), node.getManager().getGrpcAddress(),
                     node.getDescription().getTrafficAddress())
                     .flatMap(address -> NodeAddress.parse(address).stream())
-                    .forEach(address -> places.merge(address.port(), node.getName(),
-                            (one, other) -> one.compareTo(other) < 0 ? one : other));
+                    .forEach(address -> locations.merge(address.port(), node.getName(),
+                            (first, second) -> first.compareTo(second) < 0 ? first : second));
         }
-        IntStream.rangeClosed(FIRST_USUAL, LAST_USUAL).forEach(port -> places.put(port, EVERY_NODE));
-        return places;
+        IntStream.rangeClosed(FIRST_DEFAULT_PORT, LAST_DEFAULT_PORT).forEach(port -> locations.put(port, EVERY_NODE));
+        return locations;
     }
 }

@@ -16,10 +16,10 @@ public final class RestartDelay {
      */
     public static long endMillis(ClusterState state, Task task) {
         long end = task.getRestart().getNotBeforeClockMillis();
-        boolean refused = end > 0 && state.task(task.getPredecessorId())
-                .map(before -> before.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE)
+        boolean afterImageFailure = end > 0 && state.task(task.getPredecessorId())
+                .map(predecessor -> predecessor.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE)
                 .orElse(true);
-        return refused
+        return afterImageFailure
                 && loginVersion(state, task.getServiceId(), task.getRevision()) > task.getMeta().getCreatedVersion()
                         ? 0
                         : end;

@@ -10,7 +10,7 @@ public final class RolloutStates {
     private RolloutStates() {}
 
     /** True if the update or rollback is advancing on its own, neither paused nor completed. */
-    public static boolean underWay(Rollout rollout) {
+    public static boolean isInProgress(Rollout rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> true;
             default -> false;
@@ -18,7 +18,7 @@ public final class RolloutStates {
     }
 
     /** True if the rollout is waiting to be resumed, replaced or aborted. */
-    public static boolean paused(Rollout rollout) {
+    public static boolean isPaused(Rollout rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_PAUSED -> true;
             default -> false;
@@ -30,13 +30,13 @@ public final class RolloutStates {
      * time, so the time of the last change is the fallback.
      */
     public static Optional<Timestamp> pausedAt(Rollout rollout) {
-        return paused(rollout)
+        return isPaused(rollout)
                 ? Optional.of(rollout.hasPausedAt() ? rollout.getPausedAt() : rollout.getMeta().getUpdatedAt())
                 : Optional.empty();
     }
 
     /** True if the rollout is a rollback to an older revision. */
-    public static boolean rollback(Rollout rollout) {
+    public static boolean isRollback(Rollout rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED, ROLLOUT_STATE_ROLLBACK_COMPLETED ->
                     true;

@@ -24,7 +24,7 @@ public final class RootRotationRule {
     /**
      * Time that a new leader allows for reaching the other managers before it treats an unresponsive manager as down.
      */
-    static final long LEADER_SETTLES_MILLIS = 5_000;
+    static final long NEW_LEADER_GRACE_MILLIS = 5_000;
 
     private RootRotationRule() {}
 
@@ -32,18 +32,18 @@ public final class RootRotationRule {
      * Returns the nodes that do not use a certificate of the new root yet, sorted by name; empty if no rotation is in
      * progress.
      */
-    public static List<Node> awaited(ClusterState state) {
+    public static List<Node> awaitedNodes(ClusterState state) {
         return rotation(state).stream()
                 .flatMap(rotation -> state.nodes()
                         .stream()
-                        .filter(RootRotationRule::belongs)
+                        .filter(RootRotationRule::isMember)
                         .filter(node -> !usesCertificateOf(node, rotation.getRootDigest())))
                 .sorted(Comparator.comparing(Node::getName).thenComparing(Node::getId))
                 .toList();
     }
 
     /** True if the node counts for the rotation: it is enrolled and has not left the cluster permanently. */
-    public static boolean belongs(Node node) {
+    public static boolean isMember(Node node) {
         return node.hasEnrolment() && !(node.getLeaving() && node.getState() == NodeState.NODE_STATE_DOWN);
     }
 
@@ -59,13 +59,13 @@ public final class RootRotationRule {
      * @param nowMillis the current state time
      * @param reachablePeers Raft ids of the managers that responded recently
      */
-    public static Optional<Mutation> end(ClusterState state, long nowMillis, Set<String> reachablePeers) {
+    public static Optional<Mutation> tryComplete(ClusterState state, long nowMillis, Set<String> reachablePeers) {
         return rotation(state).filter(rotation -> {
-            List<Node> awaited = awaited(state);
+            List<Node> awaited = awaitedNodes(state);
             return awaited.isEmpty() || (nowMillis >= rotation.getAbsentUntilClockMillis()
-                    && nowMillis - leaderSince(state) >= LEADER_SETTLES_MILLIS
-                    && awaited.stream().noneMatch(node -> isThere(node, reachablePeers)));
-        }).flatMap(_ -> state.cluster()).map(cluster -> Mutation.newBuilder().setPutCluster(ended(cluster)).build());
+                    && nowMillis - leaderSince(state) >= NEW_LEADER_GRACE_MILLIS
+                    && awaited.stream().noneMatch(node -> isReachable(node, reachablePeers)));
+        }).flatMap(_ -> state.cluster()).map(cluster -> Mutation.newBuilder().setPutCluster(withRotationCompleted(cluster)).build());
     }
 
     private static Optional<RootRotation> rotation(ClusterState state) {
@@ -79,13 +79,13 @@ public final class RootRotationRule {
         return state.cluster().map(Cluster::getLeaderSinceClockMillis).orElse(0L);
     }
 
-    private static boolean isThere(Node node, Set<String> reachablePeers) {
+    private static boolean isReachable(Node node, Set<String> reachablePeers) {
         return node.getState() == NodeState.NODE_STATE_READY
                 || (node.hasManager() && reachablePeers.contains(node.getManager().getRaftPeerId()));
     }
 
     /** Also revokes the operator certificates that the old root signed. */
-    private static Cluster ended(Cluster cluster) {
+    private static Cluster withRotationCompleted(Cluster cluster) {
         RootRotation rotation = cluster.getTrust().getRotation();
         return cluster.toBuilder()
                 .setTrust(ClusterTrust.newBuilder()
@@ -96,12 +96,12 @@ public final class RootRotationRule {
                 .clearClientCertificates()
                 .addAllClientCertificates(cluster.getClientCertificatesList()
                         .stream()
-                        .map(RootRotationRule::withoutOldRoot)
+                        .map(RootRotationRule::revokeIfOfOldRoot)
                         .toList())
                 .build();
     }
 
-    private static ClientCertificate withoutOldRoot(ClientCertificate certificate) {
+    private static ClientCertificate revokeIfOfOldRoot(ClientCertificate certificate) {
         return certificate.getOutgoing()
                 ? certificate.toBuilder().setRevoked(true).clearOutgoing().build()
                 : certificate;

@@ -29,7 +29,7 @@ public final class ServiceLogins {
     }
 
     /** Returns any service's login for the image's registry. */
-    public static Optional<RegistryLogin> ofAny(ClusterState state, String image) {
+    public static Optional<RegistryLogin> findInAnyService(ClusterState state, String image) {
         String registry = ImageName.parse(image).registry();
         return state.objects(NamedObject.KindCase.REGISTRY_LOGIN)
                 .stream()
@@ -48,7 +48,7 @@ public final class ServiceLogins {
      * Returns the tasks of the services whose logins are among the given objects, because these tasks may be waiting
      * for a login.
      */
-    public static Stream<Task> concerned(ClusterState state, Collection<String> objectIds) {
+    public static Stream<Task> affectedTasks(ClusterState state, Collection<String> objectIds) {
         return objectIds.stream()
                 .flatMap(id -> state.object(id).stream())
                 .filter(NamedObject::hasRegistryLogin)
@@ -65,7 +65,7 @@ public final class ServiceLogins {
     }
 
     /** Returns the mutations that delete all logins of a service. */
-    public static List<Mutation> forget(ClusterState state, String serviceId) {
+    public static List<Mutation> removeAll(ClusterState state, String serviceId) {
         return state.objects(NamedObject.KindCase.REGISTRY_LOGIN)
                 .stream()
                 .map(NamedObject::getId)

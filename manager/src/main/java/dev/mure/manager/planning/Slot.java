@@ -20,8 +20,8 @@ import java.util.Optional;
  */
 public record Slot(SlotId id, List<Task> tasks) {
 
-    private static final Comparator<Task> STANDS_FOR_IT = Comparator.<Task, Boolean>comparing(Slot::live)
-            .thenComparingInt(task -> live(task) ? task.getDesired().getState().getNumber() : 0)
+    private static final Comparator<Task> REPRESENTATIVE_ORDER = Comparator.<Task, Boolean>comparing(Slot::isLive)
+            .thenComparingInt(task -> isLive(task) ? task.getDesired().getState().getNumber() : 0)
             .thenComparingLong(task -> task.getMeta().getCreatedVersion());
 
     public Slot {
@@ -35,16 +35,16 @@ public record Slot(SlotId id, List<Task> tasks) {
     /** Returns all slots of a service that have at least one task, sorted by number. */
     public static List<Slot> allOf(ClusterState state, String serviceId) {
         List<Slot> slots = new ArrayList<>();
-        List<Task> together = new ArrayList<>();
+        List<Task> slotTasks = new ArrayList<>();
         for (Task task : state.tasksOfService(serviceId)) {
-            if (!together.isEmpty() && together.getFirst().getSlot() != task.getSlot()) {
-                slots.add(of(serviceId, together));
-                together.clear();
+            if (!slotTasks.isEmpty() && slotTasks.getFirst().getSlot() != task.getSlot()) {
+                slots.add(of(serviceId, slotTasks));
+                slotTasks.clear();
             }
-            together.add(task);
+            slotTasks.add(task);
         }
-        if (!together.isEmpty()) {
-            slots.add(of(serviceId, together));
+        if (!slotTasks.isEmpty()) {
+            slots.add(of(serviceId, slotTasks));
         }
         return slots;
     }
@@ -65,7 +65,7 @@ public record Slot(SlotId id, List<Task> tasks) {
     /** True if the slot holds a task whose desired state is not REMOVE. */
     public boolean exists() {
         for (Task task : tasks) {
-            if (kept(task)) {
+            if (isRetained(task)) {
                 return true;
             }
         }
@@ -76,14 +76,14 @@ public record Slot(SlotId id, List<Task> tasks) {
      * Returns the tasks whose desired state is READY or RUNNING. Terminated tasks are included until the restart policy
      * has handled them.
      */
-    public List<Task> wanted() {
-        List<Task> wanted = new ArrayList<>(2);
+    public List<Task> desiredTasks() {
+        List<Task> desired = new ArrayList<>(2);
         for (Task task : tasks) {
-            if (TaskStates.wanted(task)) {
-                wanted.add(task);
+            if (TaskStates.isDesired(task)) {
+                desired.add(task);
             }
         }
-        return wanted;
+        return desired;
     }
 
     /**
@@ -91,9 +91,9 @@ public record Slot(SlotId id, List<Task> tasks) {
      * task on a tie. The choice must not depend on how tasks terminated, because that may be reported much later. Empty
      * if the slot does not exist.
      */
-    public Optional<Task> last() {
+    public Optional<Task> lastDesired() {
         return tasks.stream()
-                .filter(Slot::kept)
+                .filter(Slot::isRetained)
                 .reduce((older,
                         newer) -> newer.getDesired().getVersion() >= older.getDesired().getVersion() ? newer : older);
     }
@@ -102,27 +102,27 @@ public record Slot(SlotId id, List<Task> tasks) {
      * Returns the task that is shown to users for this slot: the live task with the most advanced desired state,
      * otherwise the newest task. Empty if the slot does not exist.
      */
-    public Optional<Task> standing() {
+    public Optional<Task> representative() {
         return tasks.stream()
-                .filter(Slot::kept)
-                .reduce((older, newer) -> STANDS_FOR_IT.compare(older, newer) > 0 ? older : newer);
+                .filter(Slot::isRetained)
+                .reduce((older, newer) -> REPRESENTATIVE_ORDER.compare(older, newer) > 0 ? older : newer);
     }
 
-    private static boolean live(Task task) {
-        return TaskStates.wanted(task) && !TaskStates.ended(task);
+    private static boolean isLive(Task task) {
+        return TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
     }
 
     /** True if, as far as the state shows, no task that is no longer desired is still stopping. */
-    public boolean nothingStops(ClusterState state) {
-        return tasks.stream().filter(task -> !TaskStates.wanted(task)).allMatch(task -> EffectiveTaskState.released(state, task));
+    public boolean hasNoStoppingTasks(ClusterState state) {
+        return tasks.stream().filter(task -> !TaskStates.isDesired(task)).allMatch(task -> EffectiveTaskState.isReleased(state, task));
     }
 
     /** Returns the slot's tasks except the given one. */
-    public List<Task> others(Task task) {
+    public List<Task> otherTasks(Task task) {
         return tasks.stream().filter(other -> !other.getId().equals(task.getId())).toList();
     }
 
-    private static boolean kept(Task task) {
+    private static boolean isRetained(Task task) {
         return task.getDesired().getState() != TaskState.TASK_STATE_REMOVE;
     }
 }

@@ -10,18 +10,18 @@ import java.util.TreeMap;
  *
  * @param times the state time in milliseconds, by object
  */
-public record Wakeups(SortedMap<TimerKey, Long> at) {
+public record Wakeups(SortedMap<TimerKey, Long> times) {
 
     /** Sentinel time for an object whose remaining work is deferred to the next round. */
     static final long NEXT_ROUND = Long.MIN_VALUE;
 
     /** Like {@link #NEXT_ROUND}, but the planner also does not run for any other object in this round. */
-    static final long REST = NEXT_ROUND + 1;
+    static final long YIELD_ROUND = NEXT_ROUND + 1;
 
     /** No wake-ups. */
     public static final Wakeups NONE = new Wakeups(Collections.emptySortedMap());
 
     public Wakeups {
-        at = Collections.unmodifiableSortedMap(new TreeMap<>(at));
+        times = Collections.unmodifiableSortedMap(new TreeMap<>(times));
     }
 }

@@ -51,7 +51,7 @@ class CurrentSpecTest {
                 .build()).state();
         Task task =
                 Task.newBuilder().setId("t").setServiceId("web").setSlot(1).setRevision(1).setNodeId(nodeId).build();
-        return new CurrentSpec(state, state.service("web").orElseThrow()).clean(task);
+        return new CurrentSpec(state, state.service("web").orElseThrow()).isUpToDate(task);
     }
 
     private static TaskSpec on(String constraint) {
@@ -80,8 +80,8 @@ class CurrentSpecTest {
     @ValueSource(strings = {"a", "b", ""})
     void aTagMovesOnlyToAnotherKnownImage(String digest) {
         Revision older = Revision.newBuilder().setTask(on("node.id==n1")).setImageDigest("a").build();
-        assertThat(CurrentSpec.tagMoved(List.of(older), SPEC, digest)).isEqualTo(digest.equals("b"));
-        assertThat(CurrentSpec.tagMoved(List.of(older), SPEC.toBuilder().setForceUpdate(1).build(), digest)).isFalse();
+        assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC, digest)).isEqualTo(digest.equals("b"));
+        assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC.toBuilder().setForceUpdate(1).build(), digest)).isFalse();
     }
 
     @Test

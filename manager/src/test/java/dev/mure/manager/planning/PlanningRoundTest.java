@@ -25,7 +25,7 @@ class PlanningRoundTest {
         Planner never = (state, changed, now) -> {
             throw new AssertionError("asked");
         };
-        assertThat(new PlanningRound(List.of(never)).run(twoNodes(), Changes.NONE, 2_000)).isEqualTo(Plan.NOTHING);
+        assertThat(new PlanningRound(List.of(never)).run(twoNodes(), Changes.NONE, 2_000)).isEqualTo(Plan.EMPTY);
     }
 
     @Test
@@ -33,13 +33,13 @@ class PlanningRoundTest {
         List<String> seen = new ArrayList<>();
         Planner first = (state, changed, now) -> {
             seen.add("first " + changed.nodes());
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         };
         Planner second = (state, changed, now) -> {
             seen.add("second " + changed.nodes());
-            Plan.Draft plan = new Plan.Draft();
+            Plan.Builder plan = new Plan.Builder();
             if (changed.nodes().contains("n1")) {
-                plan.nodeState("n2", NodeState.NODE_STATE_DOWN, "");
+                plan.setNodeState("n2", NodeState.NODE_STATE_DOWN, "");
             }
             return plan.build();
         };
@@ -53,14 +53,14 @@ class PlanningRoundTest {
         List<String> asked = new ArrayList<>();
         Planner resting = (state, changed, now) -> {
             asked.addAll(changed.nodes());
-            Plan.Draft plan = new Plan.Draft();
-            plan.nodeState("n2", NodeState.NODE_STATE_DOWN, "");
-            plan.rest(TimerKey.node("n1"));
+            Plan.Builder plan = new Plan.Builder();
+            plan.setNodeState("n2", NodeState.NODE_STATE_DOWN, "");
+            plan.yieldRound(TimerKey.node("n1"));
             return plan.build();
         };
         Plan plan = new PlanningRound(List.of(resting)).run(twoNodes(), LOOK, 2_000);
         assertThat(asked).containsExactly("n1");
-        assertThat(plan.wakeups().at()).containsOnly(Map.entry(TimerKey.node("n1"), 2_000L));
+        assertThat(plan.wakeups().times()).containsOnly(Map.entry(TimerKey.node("n1"), 2_000L));
     }
 
     @Test
@@ -68,7 +68,7 @@ class PlanningRoundTest {
         Planner late = (state, changed, now) -> waking(9_000);
         Planner early = (state, changed, now) -> waking(8_000);
         Plan plan = new PlanningRound(List.of(late, early)).run(twoNodes(), LOOK, 2_000);
-        assertThat(plan.wakeups().at()).containsOnly(Map.entry(TimerKey.node("n1"), 8_000L));
+        assertThat(plan.wakeups().times()).containsOnly(Map.entry(TimerKey.node("n1"), 8_000L));
     }
 
     @Test
@@ -80,14 +80,14 @@ class PlanningRoundTest {
     }
 
     private static Plan waking(long at) {
-        Plan.Draft plan = new Plan.Draft();
-        plan.wake(TimerKey.node("n1"), at);
+        Plan.Builder plan = new Plan.Builder();
+        plan.wakeAt(TimerKey.node("n1"), at);
         return plan.build();
     }
 
     private static Plan setting(NodeState state) {
-        Plan.Draft plan = new Plan.Draft();
-        plan.nodeState("n1", state, "");
+        Plan.Builder plan = new Plan.Builder();
+        plan.setNodeState("n1", state, "");
         return plan.build();
     }
 }

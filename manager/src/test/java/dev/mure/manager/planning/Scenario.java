@@ -397,7 +397,7 @@ public final class Scenario {
     }
 
     public Task newest(int slot) {
-        return tasks(slot).stream().filter(TaskStates::wanted).reduce((older, newer) -> newer).orElseThrow();
+        return tasks(slot).stream().filter(TaskStates::isDesired).reduce((older, newer) -> newer).orElseThrow();
     }
 
     public Task oldest(int slot) {

@@ -45,7 +45,7 @@ final class ScenarioLeader {
 
     private void plan(Changes changes) {
         Plan plan = round.run(state, changes, now);
-        plan.wakeups().at().forEach((subject, at) -> timers.merge(subject, at, Math::min));
+        plan.wakeups().times().forEach((subject, at) -> timers.merge(subject, at, Math::min));
         if (!plan.mutations().isEmpty()) {
             if (plannings++ == failover.planning()) {
                 conclude(plan.mutations().subList(0, Math.min(failover.survivors(), plan.mutations().size())));

@@ -58,7 +58,7 @@ final class ScenarioNodes {
                 .map(Node::getDescription)
                 .filter(NodeDescription::hasNetworks)
                 .orElseGet(() -> NodeDescription.newBuilder().setHostname(node)
-                        .setFeatureLevel(FeatureLevel.OWN).build()));
+                        .setFeatureLevel(FeatureLevel.CURRENT).build()));
     }
 
     /** The node describes itself anew, and passes connections on. */
@@ -95,7 +95,7 @@ final class ScenarioNodes {
         List<Mutation.Builder> news = new ArrayList<>();
         ClusterState state = leader.state();
         if (state.leavingTasks().stream().anyMatch(this::hasShutdownDelay) || state.leavingTasks().isEmpty()) {
-            settlement.look(state, _ -> state.index(), leader.now())
+            settlement.check(state, _ -> state.index(), leader.now())
                     .ifPresent(settled -> news.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
         }
         for (Task task : leader.state().tasks()) {
@@ -115,15 +115,15 @@ final class ScenarioNodes {
     private Optional<TaskState> next(Task task) {
         TaskState seen = task.getStatus().getState();
         String image = ScenarioService.image(leader.state(), task);
-        if (TaskStates.ended(task) || task.getNodeId().isEmpty()
+        if (TaskStates.isTerminal(task) || task.getNodeId().isEmpty()
                 || (HeldStops.isHeld(leader.state(), task) && hasShutdownDelay(task))) {
             return Optional.empty();
-        } else if (!TaskStates.wanted(task)) {
+        } else if (!TaskStates.isDesired(task)) {
             return Optional.of(TaskState.TASK_STATE_SHUTDOWN);
-        } else if (TaskStates.before(seen, TaskState.TASK_STATE_READY)) {
+        } else if (TaskStates.isBefore(seen, TaskState.TASK_STATE_READY)) {
             return Optional.of(image.startsWith("bad") ? TaskState.TASK_STATE_REJECTED : TaskState.TASK_STATE_READY);
         } else if (seen == TaskState.TASK_STATE_READY && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && leader.state().task(task.getDesired().getStartAfterStopOf()).map(TaskStates::ended).orElse(true)) {
+                && leader.state().task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal).orElse(true)) {
             return Optional.of(image.startsWith("crash")
                     ? TaskState.TASK_STATE_FAILED
                     : image.startsWith("hang") ? TaskState.TASK_STATE_STARTING : TaskState.TASK_STATE_RUNNING);

@@ -100,14 +100,14 @@ final class ScenarioService {
         return Slot.existingOf(leader.state(), ID)
                 .stream()
                 .map(slot -> slot.number() + " "
-                        + slot.wanted().stream().map(this::describe).collect(Collectors.joining("+")))
+                        + slot.desiredTasks().stream().map(this::describe).collect(Collectors.joining("+")))
                 .collect(Collectors.joining(", "));
     }
 
     String placement() {
         return leader.state().tasksOfService(ID)
                 .stream()
-                .filter(TaskStates::wanted)
+                .filter(TaskStates::isDesired)
                 .map(task -> task.getSlot() + "@" + task.getNodeId())
                 .collect(Collectors.joining(" "));
     }
@@ -115,7 +115,7 @@ final class ScenarioService {
     long running(String image) {
         return leader.state().tasksOfService(ID)
                 .stream()
-                .filter(task -> TaskStates.running(task) && image(leader.state(), task).equals(image))
+                .filter(task -> TaskStates.isRunning(task) && image(leader.state(), task).equals(image))
                 .count();
     }
 

@@ -114,7 +114,7 @@ final class CapacityInvariant {
     }
 
     private static Stream<Task> occupants(ClusterState state, String nodeId) {
-        return state.tasksOnNode(nodeId).stream().filter(TaskStates::occupies);
+        return state.tasksOnNode(nodeId).stream().filter(TaskStates::occupiesNode);
     }
 
     /** Of a slot's tasks those that may be at work count together, and any other only if it is larger: it has to wait for them. */
@@ -153,11 +153,11 @@ final class CapacityInvariant {
 
     /** Told to run, and not only after the end of another. What was told to stop before it started does not start any more. */
     private static boolean mayBeAtWork(ClusterState state, Task task) {
-        if (!TaskStates.wanted(task)) {
-            return !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
+        if (!TaskStates.isDesired(task)) {
+            return !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
         }
         boolean waits = state.task(task.getDesired().getStartAfterStopOf())
-                .filter(other -> TaskStates.occupies(other) && other.getNodeId().equals(task.getNodeId()))
+                .filter(other -> TaskStates.occupiesNode(other) && other.getNodeId().equals(task.getNodeId()))
                 .isPresent();
         return task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !waits;
     }

@@ -57,25 +57,25 @@ final class FailureCount {
     private final Map<Run, Seen> runs = new HashMap<>();
 
     void observe(ClusterState before, ClusterState after, Task old, Task task) {
-        if (TaskStates.ended(old) || !TaskStates.ended(task) || !TaskStates.wanted(task)) {
+        if (TaskStates.isTerminal(old) || !TaskStates.isTerminal(task) || !TaskStates.isDesired(task)) {
             return;
         }
         Service service = before.service(task.getServiceId()).orElseThrow();
         Optional<Rollout> rollout = before.rollout(service.getId())
-                .filter(update -> RolloutStates.underWay(update) || RolloutStates.paused(update))
+                .filter(update -> RolloutStates.isInProgress(update) || RolloutStates.isPaused(update))
                 .filter(update -> update.getToRevision() == service.getRevision());
         CurrentSpec current = new CurrentSpec(before, service);
-        if (rollout.isEmpty() || service.getRemoved() || !current.clean(task) || !isFailure(before, task)) {
+        if (rollout.isEmpty() || service.getRemoved() || !current.isUpToDate(task) || !isFailure(before, task)) {
             return;
         }
         Slot slot = Slot.of(before, new SlotId(service.getId(), task.getSlot()));
         boolean known = rollout.get().getSlotsList().stream().anyMatch(progress -> progress.getSlot() == slot.number());
-        boolean moves = slot.wanted().stream().anyMatch(other -> !current.clean(other));
+        boolean moves = slot.desiredTasks().stream().anyMatch(other -> !current.isUpToDate(other));
         Seen seen = runs.computeIfAbsent(Run.of(rollout.get()), run -> new Seen());
         boolean blamedOnNode = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_INFRASTRUCTURE
                 && seen.blamedOnNodes.merge(slot.number(), 1, Integer::sum) <= INFRASTRUCTURE_LIMIT;
         boolean alone =
-                slot.others(task).stream().noneMatch(other -> EffectiveTaskState.holds(before, other) && current.clean(other));
+                slot.otherTasks(task).stream().noneMatch(other -> EffectiveTaskState.holdsSlot(before, other) && current.isUpToDate(other));
         if (blamedOnNode) {
             return;
         }
@@ -141,7 +141,7 @@ final class FailureCount {
         assertThat(explained).as("slots that may count as failed" + where).containsAll(counted);
         boolean tooMany = (float) counted.size() / rollout.getSlotsTotal() > rollout.getPolicy().getMaxFailureRatio();
         boolean acts = rollout.getPolicy().getFailureAction() != UpdateConfig.FailureAction.CONTINUE;
-        assertThat(tooMany && acts && RolloutStates.underWay(rollout) && !seen.policyChanged)
+        assertThat(tooMany && acts && RolloutStates.isInProgress(rollout) && !seen.policyChanged)
                 .as("goes on although " + counted + " of " + rollout.getSlotsTotal() + " failed" + where)
                 .isFalse();
     }

@@ -122,7 +122,7 @@ final class Invariants {
     private static void onlyForward(Task old, Task task) {
         boolean forward = task.getDesired().getState().getNumber() >= old.getDesired().getState().getNumber()
                 && task.getStatus().getState().getNumber() >= old.getStatus().getState().getNumber()
-                && (!TaskStates.ended(old) || task.getStatus().getState() == old.getStatus().getState())
+                && (!TaskStates.isTerminal(old) || task.getStatus().getState() == old.getStatus().getState())
                 && (old.getNodeId().isEmpty() || task.getNodeId().equals(old.getNodeId()));
         if (!forward) {
             assertThat(TraceText.task(task)).as("a task goes back or moves").isEqualTo(TraceText.task(old));
@@ -140,18 +140,18 @@ final class Invariants {
             return;
         }
         Slot slot = slotOf(after, task);
-        List<Task> inTheWay = slot.others(task)
+        List<Task> inTheWay = slot.otherTasks(task)
                 .stream()
-                .filter(other -> !EffectiveTaskState.released(after, other) || EffectiveTaskState.holds(after, other))
+                .filter(other -> !EffectiveTaskState.isReleased(after, other) || EffectiveTaskState.holdsSlot(after, other))
                 .filter(other -> other.getDesired().getState() != TaskState.TASK_STATE_READY)
-                .filter(other -> TaskStates.wanted(other)
+                .filter(other -> TaskStates.isDesired(other)
                         || !other.getId().equals(task.getDesired().getStartAfterStopOf())
                         || !other.getNodeId().equals(task.getNodeId()))
                 .toList();
         if (inTheWay.size() == 1 && followed(before, task, inTheWay.getFirst())) {
             return;
         }
-        if (inTheWay.size() == 1 && EffectiveTaskState.serves(after, inTheWay.getFirst())) {
+        if (inTheWay.size() == 1 && EffectiveTaskState.mayBeRunning(after, inTheWay.getFirst())) {
             beside.add(task.getId());
             rollouts.mayRunBeside(before, after, slot, task, inTheWay.getFirst());
         } else {
@@ -178,14 +178,14 @@ final class Invariants {
 
     /** I13: nobody stops a task that is at work without a reason, and what is taken out of service has to fit the budget. */
     private void stoppedForAReason(ClusterState before, ClusterState after, Task old, Task task) {
-        if (!EffectiveTaskState.serves(after, old.toBuilder().setStatus(task.getStatus()).build()) || TaskStates.wanted(task)) {
+        if (!EffectiveTaskState.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build()) || TaskStates.isDesired(task)) {
             return;
         }
         Service service = after.service(task.getServiceId()).orElseThrow();
         if (service.getRemoved() || SimulatedJobs.mayStop(after, service, task)) {
             return;
         }
-        if (service.hasJob() && !AgentCompatibility.lacking(after, old)) {
+        if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
             assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
                     .as("only scaling down stops the running job " + TraceText.task(task))
                     .isTrue();
@@ -195,34 +195,34 @@ final class Invariants {
             return;
         }
         Slot slot = slotOf(after, task);
-        List<Task> rest = slot.wanted().stream().filter(other -> EffectiveTaskState.holds(after, other)).toList();
-        boolean served = rest.stream().anyMatch(TaskStates::running);
-        boolean superfluous = rest.stream().anyMatch(other -> EffectiveTaskState.serves(after, other)
-                && ((TaskStates.running(other) && !TaskStates.running(task))
+        List<Task> rest = slot.desiredTasks().stream().filter(other -> EffectiveTaskState.holdsSlot(after, other)).toList();
+        boolean served = rest.stream().anyMatch(TaskStates::isRunning);
+        boolean superfluous = rest.stream().anyMatch(other -> EffectiveTaskState.mayBeRunning(after, other)
+                && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
         CurrentSpec current = new CurrentSpec(after, service);
         if (!superfluous) {
             assertThat(rest).as("successor of " + TraceText.task(task))
-                    .anyMatch(other -> TaskStates.running(other) || SimulatedVolumes.waitsForNode(after, other, task)
-                            || !TaskStates.before(other.getStatus().getState(), TaskState.TASK_STATE_READY));
+                    .anyMatch(other -> TaskStates.isRunning(other) || SimulatedVolumes.waitsForNode(after, other, task)
+                            || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
             // As it was before: what an older agent can't make is told so only while it is wanted.
-            boolean evicted = Eviction.due(after, old);
-            boolean replaced = !current.clean(task) && rest.stream()
-                    .anyMatch(other -> current.clean(other) && other.getRevision() != task.getRevision());
+            boolean evicted = Eviction.isDue(after, old);
+            boolean replaced = !current.isUpToDate(task) && rest.stream()
+                    .anyMatch(other -> current.isUpToDate(other) && other.getRevision() != task.getRevision());
             assertThat(evicted || replaced).as("reason to stop " + TraceText.task(task)).isTrue();
             if (!evicted || replaced) {
                 rollouts.mayReplace(before, after, service, task, served);
             }
         }
-        if (TaskStates.running(task) && !served) {
+        if (TaskStates.isRunning(task) && !served) {
             budget.take(before, after, service, task.getSlot());
         }
     }
 
     private static void forgottenOnlyWhenGone(ClusterState before, ClusterState after, Task old) {
-        boolean kept = EffectiveTaskState.lost(before, old) && LocalVolumes.hasLastingData(before, old)
+        boolean kept = EffectiveTaskState.isLost(before, old) && LocalVolumes.hasPersistentData(before, old)
                 && after.node(old.getNodeId()).isPresent();
-        assertThat(!kept && (EffectiveTaskState.released(before, old) || EffectiveTaskState.released(after, old)))
+        assertThat(!kept && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
                 .as("forgets a task that may run: " + TraceText.task(old))
                 .isTrue();
     }
@@ -251,11 +251,11 @@ final class Invariants {
         }
         for (Slot slot : slots) {
             assertThat(slot.tasks()).as("what runs in slot " + slot.number() + " of a stable revision")
-                    .anyMatch(task -> current.clean(task) && (EffectiveTaskState.accomplished(after, task)
-                            || (TaskStates.running(task) && (EffectiveTaskState.holds(after, task)
+                    .anyMatch(task -> current.isUpToDate(task) && (EffectiveTaskState.hasSucceeded(after, task)
+                            || (TaskStates.isRunning(task) && (EffectiveTaskState.holdsSlot(after, task)
                                     // A node that is emptied may take it out of service in the same step.
                                     || before.task(task.getId())
-                                            .filter(old -> EffectiveTaskState.holds(before, old))
+                                            .filter(old -> EffectiveTaskState.holdsSlot(before, old))
                                             .isPresent()))));
         }
     }
@@ -317,7 +317,7 @@ final class Invariants {
         Map<SlotId, String> alive = new HashMap<>();
         for (SimulatedContainer container : agent.containers()) {
             Task task = container.task;
-            if (container.alive() && LocalVolumes.hasLastingData(container.spec)) {
+            if (container.alive() && LocalVolumes.hasPersistentData(container.spec)) {
                 int slot = task.getOnlyNodeId().isEmpty() ? task.getSlot() : 0;
                 String other = alive.put(new SlotId(task.getServiceId(), slot), task.getId());
                 assertThat(other == null || beside.contains(task.getId()) || beside.contains(other))

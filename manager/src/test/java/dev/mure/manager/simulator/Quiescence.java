@@ -52,7 +52,7 @@ final class Quiescence {
         for (Service service : state.services()) {
             if (service.getRemoved() && state.tasksOfService(service.getId())
                     .stream()
-                    .allMatch(task -> EffectiveTaskState.lost(state, task) && LocalVolumes.hasLastingData(state, task))) {
+                    .allMatch(task -> EffectiveTaskState.isLost(state, task) && LocalVolumes.hasPersistentData(state, task))) {
                 continue; // It may still run with its data, on the node that stays away.
             }
             if (service.getRemoved()) {
@@ -82,9 +82,9 @@ final class Quiescence {
             inspectNodes(state, service, slots, problems);
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
-        rollout.filter(RolloutStates::underWay)
+        rollout.filter(RolloutStates::isInProgress)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
-        boolean mayBeOld = rollout.filter(RolloutStates::paused).isPresent();
+        boolean mayBeOld = rollout.filter(RolloutStates::isPaused).isPresent();
         for (Slot slot : slots) {
             String bound = slot.tasks().getLast().getOnlyNodeId();
             if (bound.isEmpty() || usable(state, bound)) {
@@ -98,12 +98,12 @@ final class Quiescence {
 
     /** A user who asks why a slot does not run gets a reason and something to do, whatever happened before. */
     private boolean isExplained(ClusterState state, Slot slot) {
-        boolean runs = slot.wanted().stream().anyMatch(task -> EffectiveTaskState.runs(state, task));
-        boolean done = slot.wanted().isEmpty()
-                && slot.last().filter(task -> EffectiveTaskState.accomplished(state, task)).isPresent();
+        boolean runs = slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
+        boolean done = slot.desiredTasks().isEmpty()
+                && slot.lastDesired().filter(task -> EffectiveTaskState.hasSucceeded(state, task)).isPresent();
         List<Explanation> told = runs || done
                 ? List.of()
-                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS, ManagerObservations.ALL)
+                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS, ManagerObservations.HEALTHY)
                         .of(slot.tasks().getLast());
         return runs || done || told.stream().anyMatch(one -> !one.getSummary().isEmpty() && !one.getStep().isEmpty());
     }
@@ -137,8 +137,8 @@ final class Quiescence {
     private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOld,
             List<String> problems) {
         // One that is lost with its data goes on when its node is back; another may wait with it.
-        List<Task> wanted = slot.wanted().stream().filter(task -> !EffectiveTaskState.lost(state, task)).toList();
-        if (wanted.isEmpty() && !slot.wanted().isEmpty()) {
+        List<Task> wanted = slot.desiredTasks().stream().filter(task -> !EffectiveTaskState.isLost(state, task)).toList();
+        if (wanted.isEmpty() && !slot.desiredTasks().isEmpty()) {
             return;
         }
         String name = service.getId() + "." + slot.number();
@@ -146,25 +146,25 @@ final class Quiescence {
         // Where no node has what it needs a task waits, be it beside the one that it is to replace.
         boolean waits = wanted.stream().anyMatch(task -> waitsForRoom(state, task));
         // With a limit of its own a service that has broken slots is not broken further by emptying a node.
-        boolean leaves = service.hasReplicated() && wanted.stream().anyMatch(task -> Eviction.due(state, task));
+        boolean leaves = service.hasReplicated() && wanted.stream().anyMatch(task -> Eviction.isDue(state, task));
         if (wanted.size() > 1 && onlyGood && !(leaves && (service.hasMaxUnavailable() || waits))) {
             problems.add(name + " is held twice");
         }
         boolean refused = wanted.isEmpty();
         if (refused && !world.files().hadOtherPolicies(service)
-                && slot.last().filter(task -> mayStayEnded(state, task)).isEmpty()) {
+                && slot.lastDesired().filter(task -> mayStayEnded(state, task)).isEmpty()) {
             problems.add(name + " was given up although its policy restarts it");
         }
         if (!refused && onlyGood && !(waits && wanted.size() == 1)
                 && wanted.stream()
-                        .noneMatch(task -> EffectiveTaskState.serves(state, task) && TaskStates.running(task)
+                        .noneMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isRunning(task)
                                 && reallyRuns(task))) {
             problems.add(name + " does not run");
         }
         if (onlyGood && leaves && !service.hasMaxUnavailable() && !anyWaitsForRoom(state, service)) {
             problems.add(name + " is still on a node that it has to leave");
         }
-        if (!mayBeOld && !(refused ? slot.last().stream() : wanted.stream()).allMatch(current::clean)) {
+        if (!mayBeOld && !(refused ? slot.lastDesired().stream() : wanted.stream()).allMatch(current::isUpToDate)) {
             problems.add(name + " is not on the current revision");
         }
     }
@@ -175,7 +175,7 @@ final class Quiescence {
     }
 
     private static boolean waitsForRoom(ClusterState state, Task task) {
-        return TaskStates.wanted(task) && EffectiveTaskState.unassigned(task) && !CapacityInvariant.hasPlace(state, task);
+        return TaskStates.isDesired(task) && EffectiveTaskState.isUnassigned(task) && !CapacityInvariant.hasPlace(state, task);
     }
 
     private static boolean mayStayEnded(ClusterState state, Task task) {
@@ -205,7 +205,7 @@ final class Quiescence {
         }
         for (SimulatedContainer container : agent.containers()) {
             Optional<Task> task = state.task(container.task.getId());
-            if (container.alive() && task.filter(TaskStates::wanted).isEmpty()) {
+            if (container.alive() && task.filter(TaskStates::isDesired).isEmpty()) {
                 problems.add(agent.nodeId() + " runs " + container.task.getId() + ", which nobody wants");
             }
         }

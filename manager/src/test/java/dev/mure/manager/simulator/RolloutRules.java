@@ -85,9 +85,9 @@ final class RolloutRules {
         holds(rollout.getSlotsTotal() > 0, "slots to move", rollout);
         holds(says, "the message of its state", rollout);
         holds(rollout.hasCompletedAt() == completed, "a time of completion only then", rollout);
-        holds((rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_UNSPECIFIED) == RolloutStates.paused(rollout),
+        holds((rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_UNSPECIFIED) == RolloutStates.isPaused(rollout),
                 "a cause only while it is paused", rollout);
-        holds((rollout.getProgressDeadlineClockMillis() > 0) == RolloutStates.underWay(rollout),
+        holds((rollout.getProgressDeadlineClockMillis() > 0) == RolloutStates.isInProgress(rollout),
                 "a deadline only while it is under way", rollout);
         holds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(), "what failed",
                 rollout);
@@ -119,13 +119,13 @@ final class RolloutRules {
                 .filter(slot -> Slot.of(before, new SlotId(service.getId(), slot))
                         .tasks()
                         .stream()
-                        .noneMatch(task -> current.clean(task) && EffectiveTaskState.holds(before, task)
+                        .noneMatch(task -> current.isUpToDate(task) && EffectiveTaskState.holdsSlot(before, task)
                                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING))
                 .collect(Collectors.toSet());
         if (taken.isEmpty()) {
             return;
         }
-        assertThat(RolloutStates.underWay(rollout)).as("begins " + taken + " while it is " + rollout.getState())
+        assertThat(RolloutStates.isInProgress(rollout)).as("begins " + taken + " while it is " + rollout.getState())
                 .isTrue();
         int size = Slot.existingOf(after, rollout.getServiceId()).size();
         UpdateConfig policy = rollout.getPolicy();
@@ -171,9 +171,9 @@ final class RolloutRules {
             if (news && !carriedOver) {
                 assertThat(Slot.of(after, new SlotId(service.getId(), slot.getSlot())).tasks())
                         .as("good task of slot " + slot.getSlot())
-                        .anyMatch(task -> current.clean(task) && (task.getStatus()
+                        .anyMatch(task -> current.isUpToDate(task) && (task.getStatus()
                                 .getState() == TaskState.TASK_STATE_COMPLETE
-                                || (TaskStates.running(task) && after.clockMillis() >= minHealthy
+                                || (TaskStates.isRunning(task) && after.clockMillis() >= minHealthy
                                         + task.getStatus().getRunningClockMillis())));
             }
         }
@@ -187,28 +187,28 @@ final class RolloutRules {
         if (ended && state != was.getState()) {
             CurrentSpec current = new CurrentSpec(after, service);
             for (Slot slot : Slot.existingOf(after, service.getId())) {
-                Task stands = slot.wanted().isEmpty() ? slot.last().orElseThrow() : slot.wanted().getFirst();
-                assertThat(current.clean(stands) || !usable(after, stands))
+                Task stands = slot.desiredTasks().isEmpty() ? slot.lastDesired().orElseThrow() : slot.desiredTasks().getFirst();
+                assertThat(current.isUpToDate(stands) || !usable(after, stands))
                         .as("completed with " + TraceText.task(stands))
                         .isTrue();
             }
         }
-        if (RolloutStates.paused(was) && was.getToRevision() == service.getRevision()) {
+        if (RolloutStates.isPaused(was) && was.getToRevision() == service.getRevision()) {
             boolean watched = was.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
                     || was.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
             assertThat(watched || (state == was.getState() && rollout.getPauseCause() == was.getPauseCause()))
                     .as("goes on by itself from " + was.getMessage() + " to " + rollout.getMessage())
                     .isTrue();
-            assertThat(RolloutStates.underWay(rollout) && !RolloutStates.rollback(rollout))
+            assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout))
                     .as("goes on by itself from " + was.getMessage())
                     .isFalse();
         }
         boolean turnsBack = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
-                && (was.getToRevision() != rollout.getToRevision() || !RolloutStates.rollback(was));
+                && (was.getToRevision() != rollout.getToRevision() || !RolloutStates.isRollback(was));
         if (turnsBack) {
             assertThat(after.revision(service.getId(), rollout.getToRevision())).as("where a rollback by itself goes")
                     .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
-            assertThat(RolloutStates.rollback(was)).as("turns back on the way back").isFalse();
+            assertThat(RolloutStates.isRollback(was)).as("turns back on the way back").isFalse();
         }
     }
 
@@ -236,7 +236,7 @@ final class RolloutRules {
         assertThat(good > goodBefore || canaryOver || ended).as("the deadline moves without progress").isTrue();
         UpdateConfig policy = rollout.getPolicy();
         long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)
-                + MinHealthy.mostMillis(policy);
+                + MinHealthy.maxMillis(policy);
         long most = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
         assertThat(moved - after.clockMillis()).as("time until the deadline")
                 .isLessThanOrEqualTo(most + Durations.toMillis(policy.getDelay())
@@ -259,20 +259,20 @@ final class RolloutRules {
         }
         CurrentSpec current = new CurrentSpec(after, service.get());
         boolean sameRevision = task.getRevision() == predecessor.get().getRevision();
-        if (!current.clean(task) || current.clean(predecessor.get()) || sameRevision) {
+        if (!current.isUpToDate(task) || current.isUpToDate(predecessor.get()) || sameRevision) {
             return;
         }
         Optional<Rollout> rollout = rollout(after, service.get());
         // What an earlier rollout left between two tasks is finished, also if it turns out to be on the wanted spec already.
         boolean known = before.task(task.getId()).isPresent();
         boolean leftOver = before.task(predecessor.get().getId())
-                .filter(old -> !TaskStates.wanted(old) || (known && !EffectiveTaskState.holds(after, old)))
+                .filter(old -> !TaskStates.isDesired(old) || (known && !EffectiveTaskState.holdsSlot(after, old)))
                 .isPresent();
         assertThat(leftOver || begun(rollout, task.getSlot())).as("a rollout that starts " + TraceText.task(task))
                 .isTrue();
-        boolean paused = rollout.filter(RolloutStates::paused).isPresent()
-                && rollout(before, service.get()).filter(RolloutStates::paused).isPresent();
-        assertThat(paused && EffectiveTaskState.serves(after, predecessor.get()))
+        boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
+                && rollout(before, service.get()).filter(RolloutStates::isPaused).isPresent();
+        assertThat(paused && EffectiveTaskState.mayBeRunning(after, predecessor.get()))
                 .as("starts beside another while it is paused: " + TraceText.task(task))
                 .isFalse();
     }
@@ -281,9 +281,9 @@ final class RolloutRules {
     void mayRunBeside(ClusterState before, ClusterState after, Slot slot, Task task, Task other) {
         Service service = after.service(task.getServiceId()).orElseThrow();
         CurrentSpec current = new CurrentSpec(after, service);
-        boolean updated = current.clean(task) && !current.clean(other) && task.getRevision() != other.getRevision();
+        boolean updated = current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
         if (!updated) {
-            assertThat(Eviction.due(after, other) || Eviction.due(before, other))
+            assertThat(Eviction.isDue(after, other) || Eviction.isDue(before, other))
                     .as("runs beside " + TraceText.task(other))
                     .isTrue();
             assertThat(service.getUpdate().getOrder()).isNotEqualTo(UpdateConfig.Order.STOP_FIRST);
@@ -298,8 +298,8 @@ final class RolloutRules {
         long doubled = Slot.existingOf(after, service.getId())
                 .stream()
                 .filter(some -> usable(after, some.tasks().getLast()))
-                .filter(some -> some.tasks().stream().filter(told -> EffectiveTaskState.serves(after, told)).count() > 1)
-                .filter(some -> some.wanted().stream().anyMatch(told -> !current.clean(told)))
+                .filter(some -> some.tasks().stream().filter(told -> EffectiveTaskState.mayBeRunning(after, told)).count() > 1)
+                .filter(some -> some.desiredTasks().stream().anyMatch(told -> !current.isUpToDate(told)))
                 .count();
         int size = Slot.existingOf(after, service.getId()).size();
         assertThat(doubled).as("slots with an extra task")
@@ -310,8 +310,8 @@ final class RolloutRules {
     void mayReplace(ClusterState before, ClusterState after, Service service, Task task, boolean served) {
         Optional<Rollout> rollout = rollout(after, service);
         assertThat(begun(rollout, task.getSlot())).as("a rollout that stops " + TraceText.task(task)).isTrue();
-        boolean paused = rollout.filter(RolloutStates::paused).isPresent()
-                && rollout(before, service).filter(RolloutStates::paused).isPresent();
+        boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
+                && rollout(before, service).filter(RolloutStates::isPaused).isPresent();
         assertThat(paused && !served).as("stopped while it is paused: " + TraceText.task(task)).isFalse();
     }
 
@@ -344,7 +344,7 @@ final class RolloutRules {
     /** The delay doubles with each restart in a row, up to its cap, and the attempts are limited. */
     void backsOff(ClusterState after, Task task) {
         Optional<Task> failed = after.task(task.getPredecessorId());
-        if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty() || !TaskStates.ended(failed.get())) {
+        if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty() || !TaskStates.isTerminal(failed.get())) {
             return;
         }
         RestartPolicy policy = after.revision(task.getServiceId(), failed.get().getRevision())

@@ -127,7 +127,7 @@ final class SimulatedAgent {
         if (!build.equals(description)) {
             description = build;
             containers.values().removeIf(
-                    container -> TaskStates.before(container.state, TaskState.TASK_STATE_READY));
+                    container -> TaskStates.isBefore(container.state, TaskState.TASK_STATE_READY));
         }
     }
 
@@ -269,7 +269,7 @@ final class SimulatedAgent {
         }
         seenIndex = state.index();
         List<Task> tasks =
-                state.tasksOnNode(nodeId).stream().filter(task -> !AgentCompatibility.lacking(state, task)).toList();
+                state.tasksOnNode(nodeId).stream().filter(task -> !AgentCompatibility.isUnsupported(state, task)).toList();
         files.hear(state, tasks);
         tasks.forEach(task -> obey(state, task));
         // An ended container goes when its task was forgotten; one that lives needs an order.
@@ -279,15 +279,15 @@ final class SimulatedAgent {
     private void obey(ClusterState state, Task task) {
         SimulatedContainer container = containers.get(task.getId());
         if (container == null) {
-            if (TaskStates.ended(task)) {
+            if (TaskStates.isTerminal(task)) {
                 return;
             }
             container = new SimulatedContainer(task, specOf(state, task));
-            container.desired = HeldStops.order(state, task);
+            container.desired = HeldStops.effectiveDesiredState(state, task);
             containers.put(task.getId(), container);
         }
         container.acknowledged = task.getStatus().getState();
-        DesiredState order = HeldStops.order(state, task);
+        DesiredState order = HeldStops.effectiveDesiredState(state, task);
         if (order.getVersion() >= container.desired.getVersion()) {
             container.desired = order;
         }
@@ -326,7 +326,7 @@ final class SimulatedAgent {
     }
 
     private void prepare(SimulatedContainer container) {
-        assertThat(NewFields.in(container.spec).level()).as("what %s asks of %s", container.task.getId(), nodeId)
+        assertThat(NewFields.of(container.spec).level()).as("what %s asks of %s", container.task.getId(), nodeId)
                 .isLessThanOrEqualTo(description.getFeatureLevel());
         container.interrupted = false;
         later(container, world.faults().prepareTime(), () -> {

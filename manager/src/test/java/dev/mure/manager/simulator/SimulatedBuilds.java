@@ -34,7 +34,7 @@ final class SimulatedBuilds {
     }
 
     private int anyLevel() {
-        return mixed && random.nextBoolean() ? FeatureLevel.FIRST : FeatureLevel.OWN;
+        return mixed && random.nextBoolean() ? FeatureLevel.FIRST : FeatureLevel.CURRENT;
     }
 
     /** Some manager is started with another build, and one that can read the log is elected. */
@@ -53,7 +53,7 @@ final class SimulatedBuilds {
         for (int i = 0; i < MANAGERS; i++) {
             if (i != leader) {
                 levels.add(random.nextInt(10) == 0
-                        ? ManagerLevel.silent("m" + i)
+                        ? ManagerLevel.unreachable("m" + i)
                         : ManagerLevel.of("m" + i, managers[i]));
             }
         }
@@ -79,13 +79,13 @@ final class SimulatedBuilds {
 
     /** What it says when all nodes were upgraded. */
     static NodeDescription upgraded(NodeDescription description) {
-        return of(description, FeatureLevel.OWN);
+        return of(description, FeatureLevel.CURRENT);
     }
 
     private static NodeDescription of(NodeDescription description, int level) {
         return description.toBuilder()
                 .setFeatureLevel(level)
-                .setTrafficAddress(level == FeatureLevel.OWN ? description.getHostname() + ":7375" : "")
+                .setTrafficAddress(level == FeatureLevel.CURRENT ? description.getHostname() + ":7375" : "")
                 .build();
     }
 

@@ -85,9 +85,9 @@ final class SimulatedClient {
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
         int dice = random.nextInt(100);
-        if (rollout.filter(RolloutStates::paused).isPresent() && dice < 35) {
+        if (rollout.filter(RolloutStates::isPaused).isPresent() && dice < 35) {
             return steerPaused(state, service, nowMillis);
-        } else if (rollout.filter(RolloutStates::underWay).isPresent() && dice < 25) {
+        } else if (rollout.filter(RolloutStates::isInProgress).isPresent() && dice < 25) {
             return steer(state, service, nowMillis);
         } else if (dice < 50) {
             return update(state, service, SimulatedImage.any(random).tagged(random.nextInt(1000)));
@@ -159,7 +159,7 @@ final class SimulatedClient {
         if (random.nextBoolean()) {
             Node.Availability availability = random.nextBoolean() ? Node.Availability.DRAIN : Node.Availability.ACTIVE;
             return state.tasksOfService(job.getId()).stream()
-                    .filter(task -> EffectiveTaskState.serves(state, task))
+                    .filter(task -> EffectiveTaskState.mayBeRunning(state, task))
                     .findFirst()
                     .map(task -> List.of(availability(state, task.getNodeId(), availability)))
                     .orElseGet(() -> availability(state));
@@ -216,8 +216,8 @@ final class SimulatedClient {
     private Revision anyRevision(ClusterState state, Service service) {
         List<Revision> revisions = state.revisionsOf(service.getId())
                 .stream()
-                .filter(revision -> TaskNetworks.missing(state, revision.getTask()).isEmpty()
-                        && FileReference.missing(state, revision.getTask()).isEmpty())
+                .filter(revision -> TaskNetworks.firstMissing(state, revision.getTask()).isEmpty()
+                        && FileReference.firstMissing(state, revision.getTask()).isEmpty())
                 .toList();
         return revisions.get(random.nextInt(revisions.size()));
     }

@@ -45,7 +45,7 @@ final class SimulatedContainer {
     }
 
     boolean ended() {
-        return TaskStates.ended(state);
+        return TaskStates.isTerminal(state);
     }
 
     boolean wantedRunning() {
@@ -53,6 +53,6 @@ final class SimulatedContainer {
     }
 
     boolean toldToEnd() {
-        return TaskStates.before(TaskState.TASK_STATE_RUNNING, desired.getState());
+        return TaskStates.isBefore(TaskState.TASK_STATE_RUNNING, desired.getState());
     }
 }

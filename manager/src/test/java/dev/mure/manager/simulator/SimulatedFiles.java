@@ -176,7 +176,7 @@ final class SimulatedFiles {
             assertThat(after.services().stream().filter(service -> !service.getRemoved())
                     .flatMap(service -> after.currentRevision(service).stream())
                     .flatMap(revision -> FileReference.in(revision.getTask()))
-                    .filter(reference -> reference.isOf(file.getKindCase(), file.getName()))
+                    .filter(reference -> reference.refersTo(file.getKindCase(), file.getName()))
                     .map(FileReference::id)).as("versions of " + file.getName() + " in services")
                     .allMatch(file.getId()::equals);
         }
@@ -198,11 +198,11 @@ final class SimulatedFiles {
     }
 
     private static void isThere(ClusterState state, TaskSpec spec, String who) {
-        assertThat(FileReference.missing(state, spec)).as("what " + who + " refers to and is gone").isEmpty();
+        assertThat(FileReference.firstMissing(state, spec)).as("what " + who + " refers to and is gone").isEmpty();
     }
 
     private static boolean needsThem(Task task) {
-        return TaskStates.wanted(task) && !TaskStates.ended(task);
+        return TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
     }
 
     /** A container starts with exactly what its revision refers to. Says no if it has to fail, since nobody wants it any more. */

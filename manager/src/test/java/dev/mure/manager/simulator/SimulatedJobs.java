@@ -64,13 +64,13 @@ final class SimulatedJobs {
         CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
                 .as("starts " + TraceText.task(task) + " though the slot has done its work")
-                .noneMatch(other -> (current.inRun(task)
-                        ? current.inRun(other)
+                .noneMatch(other -> (current.isInCurrentRun(task)
+                        ? current.isInCurrentRun(other)
                         : other.getRevision() == task.getRevision())
-                        && EffectiveTaskState.accomplished(after, other));
+                        && EffectiveTaskState.hasSucceeded(after, other));
         long atWork = Slot.existingOf(after, service.getId())
                 .stream()
-                .filter(slot -> slot.wanted().stream().anyMatch(current::inRun))
+                .filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun))
                 .count();
         if (service.hasReplicated()) {
             assertThat(atWork).as("slots at work with " + TraceText.task(task))
@@ -85,22 +85,22 @@ final class SimulatedJobs {
         boolean completes = state.currentRevision(service)
                 .filter(revision -> SimulatedImage.of(revision.getTask().getContainer().getImage()) == SimulatedImage.COMPLETES)
                 .isPresent();
-        long open = slots.stream().filter(slot -> !slot.wanted().isEmpty()).count();
+        long open = slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).count();
         if (service.hasReplicated() && open == 0 && slots.size() != service.getReplicated().getReplicas()) {
             problems.add("job " + service.getId() + " has " + slots.size() + " slots");
         }
         for (Slot slot : slots) {
-            boolean waits = slot.wanted().stream().anyMatch(
-                    task -> EffectiveTaskState.unassigned(task) || EffectiveTaskState.lost(state, task));
-            boolean over = slot.wanted().isEmpty();
+            boolean waits = slot.desiredTasks().stream().anyMatch(
+                    task -> EffectiveTaskState.isUnassigned(task) || EffectiveTaskState.isLost(state, task));
+            boolean over = slot.desiredTasks().isEmpty();
             if (completes && !over && !waits) {
                 problems.add("job " + service.getId() + "." + slot.number() + " is not done");
             }
             boolean hasItsTurnAhead = service.hasReplicated() && open >= service.getJob().getMaxConcurrent()
-                    && slot.tasks().stream().noneMatch(current::inRun);
+                    && slot.tasks().stream().noneMatch(current::isInCurrentRun);
             boolean done = isDone(state, service, slot.number());
-            boolean mayStayUndone = slot.last()
-                    .filter(task -> current.inRun(task) && mayStayUndone(state, task))
+            boolean mayStayUndone = slot.lastDesired()
+                    .filter(task -> current.isInCurrentRun(task) && mayStayUndone(state, task))
                     .isPresent();
             if (over && !hasItsTurnAhead && !done && !mayStayUndone) {
                 problems.add("job " + service.getId() + "." + slot.number() + " was given up");
@@ -111,13 +111,13 @@ final class SimulatedJobs {
     /** What is left of the run before, and repeats of a run that has got done after all. */
     static boolean mayStop(ClusterState state, Service service, Task task) {
         return service.hasJob()
-                && (!new CurrentSpec(state, service).inRun(task) || isDone(state, service, task.getSlot()));
+                && (!new CurrentSpec(state, service).isInCurrentRun(task) || isDone(state, service, task.getSlot()));
     }
 
     private static boolean isDone(ClusterState state, Service service, int slot) {
         return state.tasksOfSlot(service.getId(), slot)
                 .stream()
-                .anyMatch(task -> new CurrentSpec(state, service).inRun(task) && EffectiveTaskState.accomplished(state, task));
+                .anyMatch(task -> new CurrentSpec(state, service).isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));
     }
 
     private static boolean mayStayUndone(ClusterState state, Task task) {

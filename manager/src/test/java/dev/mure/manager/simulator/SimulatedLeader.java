@@ -92,7 +92,7 @@ final class SimulatedLeader {
     /** A request of a user, decided on the pending state: what it asks for needs no other reason. Refused while a manager does not know it. */
     void decideForUser(BiFunction<ClusterState, Long, List<Mutation>> decision) {
         List<Mutation> wanted = decision.apply(pending, clock());
-        if (!world.builds().reachesTheLeader(NewFields.in(Transaction.newBuilder().addAllMutations(wanted).build()))) {
+        if (!world.builds().reachesTheLeader(NewFields.of(Transaction.newBuilder().addAllMutations(wanted).build()))) {
             return;
         }
         try {
@@ -109,7 +109,7 @@ final class SimulatedLeader {
     private final class AtOnce implements Decisions {
 
         @Override
-        public boolean leading() {
+        public boolean isLeader() {
             return true;
         }
 
@@ -117,7 +117,7 @@ final class SimulatedLeader {
         public <R> R commit(Decision<R> decision, Duration timeout) throws RejectedException {
             DecisionResult<R> decided = decision.decide(pending, clock());
             decide((state, now) -> decided.mutations(), true);
-            return decided.answer();
+            return decided.response();
         }
     }
 
@@ -136,9 +136,9 @@ final class SimulatedLeader {
 
     /** Looks again and again while stops wait for nodes to take up routes. */
     void letStopsGoOn() {
-        if (!lookingAtStops && !deposed && HeldStops.needRelease(world.log().state())) {
+        if (!lookingAtStops && !deposed && HeldStops.needsRelease(world.log().state())) {
             lookingAtStops = true;
-            settlement.look(world.log().state(), taken::by, world.log().clock())
+            settlement.check(world.log().state(), taken::ackedIndex, world.log().clock())
                     .ifPresent(settled -> decide(
                             (state, now) -> List.of(RouteConvergence.mutation(state, settled, now))));
             world.timeline().after(50, () -> {
@@ -190,7 +190,7 @@ final class SimulatedLeader {
 
     private void plan(Changes changes) {
         Plan plan = round.run(pending, changes, clock());
-        plan.wakeups().at().forEach(this::wake);
+        plan.wakeups().times().forEach(this::wake);
         List<Mutation> rest = plan.mutations();
         while (!rest.isEmpty()) {
             int size = world.faults().splitsPlan() ? 1 + world.random().nextInt(rest.size()) : rest.size();

@@ -66,7 +66,7 @@ final class SimulatedNetworks {
     }
 
     private static NodeDescription of(NodeDescription description, boolean able) {
-        if (description.getFeatureLevel() < FeatureLevel.OWN) {
+        if (description.getFeatureLevel() < FeatureLevel.CURRENT) {
             return description.toBuilder().clearNetworks().build();
         }
         return description.toBuilder()
@@ -128,11 +128,11 @@ final class SimulatedNetworks {
             Optional<SubnetLayout> parts = parts(state, id);
             long held = state.tasksOnNode(node.getId())
                     .stream()
-                    .filter(task -> !TaskStates.ended(task) && addressIn(id, task.getAddressesList()).isPresent())
+                    .filter(task -> !TaskStates.isTerminal(task) && addressIn(id, task.getAddressesList()).isPresent())
                     .count();
-            return parts.isPresent() && takesPart(node) && node.getMeshNumber() <= parts.get().nodes()
+            return parts.isPresent() && takesPart(node) && node.getMeshNumber() <= parts.get().maxNodes()
             // One may be kept for updates.
-                    && held < Math.max(1, parts.get().places(node.getMeshNumber(), false).count() - 1);
+                    && held < Math.max(1, parts.get().taskAddressIndexes(node.getMeshNumber(), false).count() - 1);
         });
     }
 
@@ -157,7 +157,7 @@ final class SimulatedNetworks {
             service.getVirtualIpsList().forEach(address -> hold(held, address, service.getId()));
         }
         for (Task task : after.tasks()) {
-            if (TaskStates.occupies(task)) {
+            if (TaskStates.occupiesNode(task)) {
                 task.getAddressesList().forEach(address -> hold(held, address, task.getId()));
             }
         }
@@ -182,7 +182,7 @@ final class SimulatedNetworks {
         Node node = state.node(task.getNodeId()).orElseThrow();
         for (NetworkAddress address : task.getAddressesList()) {
             assertThat(takesPart(node)).as(node.getId() + " takes part in networks").isTrue();
-            AddressRange part = parts(state, address.getNetworkId()).orElseThrow().ofNode(node.getMeshNumber());
+            AddressRange part = parts(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
             assertThat(part.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
                     .as(address.getAddress() + " is in " + part + " of " + node.getId()).isTrue();
         }
@@ -195,7 +195,7 @@ final class SimulatedNetworks {
             addNetworks(state, service, service.getRevision(), wanted);
             state.tasksOfService(service.getId())
                     .stream()
-                    .filter(task -> !TaskStates.ended(task) || TaskStates.wanted(task))
+                    .filter(task -> !TaskStates.isTerminal(task) || TaskStates.isDesired(task))
                     .forEach(task -> addNetworks(state, service, task.getRevision(), wanted));
         }
         List<String> has = service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList();

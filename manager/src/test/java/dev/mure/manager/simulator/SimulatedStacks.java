@@ -110,7 +110,7 @@ final class SimulatedStacks {
                     .stream()
                     .map(StackStep::getServiceName)
                     .flatMap(name -> state.serviceByName(name).stream())
-                    .anyMatch(service -> state.rollout(service.getId()).filter(RolloutStates::paused).isPresent());
+                    .anyMatch(service -> state.rollout(service.getId()).filter(RolloutStates::isPaused).isPresent());
             if (areUnderWay(state) && !waits) {
                 problems.add("stack is still " + stack.getStack().getRollout().getState());
             }

@@ -84,7 +84,7 @@ final class SimulatedTraffic {
                     .as("the released stop of " + task.getId() + " is held again").isFalse();
         }
         boolean awaited =
-                HeldStops.in(after).stream().anyMatch(task -> task.getLeaving().getVersion() == after.index());
+                HeldStops.awaitingRoutes(after).stream().anyMatch(task -> task.getLeaving().getVersion() == after.index());
         if (awaited || !routes(before).equals(routes(after))) {
             world.agents().forEach(agent -> tell(agent, after));
         }
@@ -102,7 +102,7 @@ final class SimulatedTraffic {
 
     /** What was in the routes and is told to stop is held from that moment on. */
     private static void leavesInTime(ClusterState before, Task now) {
-        boolean stopped = !TaskStates.wanted(now) && before.task(now.getId()).filter(TaskStates::wanted).isPresent();
+        boolean stopped = !TaskStates.isDesired(now) && before.task(now.getId()).filter(TaskStates::isDesired).isPresent();
         if (stopped && targets(before).contains(now.getId())) {
             assertThat(now.hasLeaving()).as(now.getId() + " leaves the routes before it stops").isTrue();
         }
@@ -139,8 +139,8 @@ final class SimulatedTraffic {
     private void report(SimulatedLeader leader, SimulatedAgent agent) {
         Taken taken = byNode.get(agent.nodeId());
         if (taken != null && agent.connected() && agent.session().equals(taken.session)
-                && !HeldStops.in(world.log().state()).isEmpty()) {
-            leader.takenRoutes().note(ReportRequest.newBuilder().addObserved(NodeObservations.newBuilder()
+                && !HeldStops.awaitingRoutes(world.log().state()).isEmpty()) {
+            leader.takenRoutes().record(ReportRequest.newBuilder().addObserved(NodeObservations.newBuilder()
                     .setNodeId(agent.nodeId())
                     .setSessionId(taken.session)
                     .setRoutesTaken(taken.index)).build());
@@ -160,7 +160,7 @@ final class SimulatedTraffic {
         ClusterState state = world.log().state();
         Optional<Task> leaving = state.task(taskId).filter(Task::hasLeaving);
         if (leaving.isEmpty()
-                || world.log().clock() - leaving.get().getLeaving().getClockMillis() >= HeldStops.LONGEST_MILLIS) {
+                || world.log().clock() - leaving.get().getLeaving().getClockMillis() >= HeldStops.MAX_HOLD_MILLIS) {
             return;
         }
         for (SimulatedAgent agent : world.agents()) {

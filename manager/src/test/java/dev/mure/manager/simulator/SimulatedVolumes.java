@@ -135,7 +135,7 @@ final class SimulatedVolumes {
 
     /** A task was seen to start. One that was given up with its node says nothing when it is back. */
     void observe(ClusterState after, Task was, Task task) {
-        boolean starts = mayHaveWritten(task) && !mayHaveWritten(was) && TaskStates.wanted(task);
+        boolean starts = mayHaveWritten(task) && !mayHaveWritten(was) && TaskStates.isDesired(task);
         TaskSpec spec = CapacityInvariant.spec(after, task);
         if (!starts || spec.getContainer().getMountsCount() == 0) {
             return;
@@ -145,9 +145,9 @@ final class SimulatedVolumes {
         // it ran last.
         boolean anywhere = after.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .filter(other -> other.equals(task) || !TaskStates.ended(other))
+                .filter(other -> other.equals(task) || !TaskStates.isTerminal(other))
                 .anyMatch(other -> !other.getOnlyNodeId().isEmpty()
-                        || (TaskStates.wanted(other) && TaskStates.running(other)
+                        || (TaskStates.isDesired(other) && TaskStates.isRunning(other)
                                 && !other.getNodeId().equals(task.getNodeId()))
                         || CapacityInvariant.spec(after, other).getPlacement().getVolumesElsewhere());
         for (Mount mount : spec.getContainer().getMountsList()) {
@@ -160,7 +160,7 @@ final class SimulatedVolumes {
                 scattered.add(use);
                 continue;
             }
-            if (scattered.contains(use) && !TaskStates.running(task)) {
+            if (scattered.contains(use) && !TaskStates.isRunning(task)) {
                 continue;
             }
             scattered.remove(use);

@@ -72,7 +72,7 @@ final class UpdateBudget {
     /** What is in force. */
     private static UpdateConfig policy(ClusterState state, Service service) {
         return state.rollout(service.getId())
-                .filter(RolloutStates::underWay)
+                .filter(RolloutStates::isInProgress)
                 .map(Rollout::getPolicy)
                 .orElse(service.getUpdate());
     }
@@ -93,9 +93,9 @@ final class UpdateBudget {
     }
 
     private static boolean out(ClusterState state, Slot slot) {
-        return !slot.wanted().isEmpty() && slot.tasks()
+        return !slot.desiredTasks().isEmpty() && slot.tasks()
                 .stream()
-                .noneMatch(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task));
+                .noneMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
     }
 
     /** A slot whose node can't be used is out until the node is back, and nobody waits for it. */
@@ -122,7 +122,7 @@ final class UpdateBudget {
     }
 
     private static boolean hasAPlaceForTheFirstTime(ClusterState state, Task task) {
-        return EffectiveTaskState.holds(state, task) && !EffectiveTaskState.unassigned(task) && !task.hasRestart()
+        return EffectiveTaskState.holdsSlot(state, task) && !EffectiveTaskState.isUnassigned(task) && !task.hasRestart()
                 && state.clockMillis() - task.getStatus().getClockMillis() < timeoutMillis(state, task);
     }
 

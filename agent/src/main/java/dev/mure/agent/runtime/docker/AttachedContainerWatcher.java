@@ -9,7 +9,7 @@ import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.common.base.Strings;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.ContainerEndpoint;
@@ -39,21 +39,21 @@ public final class AttachedContainerWatcher implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(AttachedContainerWatcher.class);
 
-    private static final String EVENTS = "/events?filters=" + URLEncoder.encode(
+    private static final String EVENTS_PATH = "/events?filters=" + URLEncoder.encode(
             "{\"type\":[\"container\",\"network\"],\"event\":[\"start\",\"die\",\"rename\",\"connect\",\"disconnect\"]}",
             StandardCharsets.UTF_8);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
     /** Bounds the engine's load while many containers start. */
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration MIN_REFRESH_INTERVAL = Duration.ofMillis(200);
     /** Lists periodically too, because an event may arrive before the engine's list reflects it. */
-    private static final Duration PERIOD = Duration.ofSeconds(15);
-    private static final int SHORT_ID = 12;
+    private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(15);
+    private static final int SHORT_ID_LENGTH = 12;
     private static final int NOT_FOUND = 404;
 
     private final EngineConnection engine;
     private final String networkLabel;
-    private final Runnable changed;
+    private final Runnable onChange;
     private final Semaphore events = new Semaphore(0);
     private final AtomicBoolean started = new AtomicBoolean();
     private final Thread reader = Thread.ofVirtual().name("attached-container-events").unstarted(this::readEvents);
@@ -64,10 +64,10 @@ public final class AttachedContainerWatcher implements AutoCloseable {
      */
     private final Map<String, List<String>> aliasesByEndpoint = new HashMap<>();
 
-    AttachedContainerWatcher(EngineConnection engine, String networkLabel, Runnable changed) {
+    AttachedContainerWatcher(EngineConnection engine, String networkLabel, Runnable onChange) {
         this.engine = engine;
         this.networkLabel = networkLabel;
-        this.changed = changed;
+        this.onChange = onChange;
     }
 
     /** Starts watching. Idempotent. */
@@ -87,7 +87,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
         try {
             while (true) {
                 try {
-                    var _ = engine.stream("events", Method.GET, EVENTS, response -> {
+                    var _ = engine.stream("events", Method.GET, EVENTS_PATH, response -> {
                         events.release();
                         byte[] ignored = new byte[4096];
                         while (response.getBody().read(ignored) >= 0) {
@@ -95,10 +95,10 @@ public final class AttachedContainerWatcher implements AutoCloseable {
                         }
                         return true;
                     });
-                } catch (ContainerRuntimeException | Refused e) {
+                } catch (ContainerRuntimeException | EngineApiException e) {
                     log.debug("Event stream of the engine failed; retrying", e);
                 }
-                Thread.sleep(RETRY);
+                Thread.sleep(RETRY_DELAY);
             }
         } catch (InterruptedException e) {
             log.debug("Stopped reading events");
@@ -108,7 +108,7 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private void listOnEvents() {
         try {
             while (true) {
-                boolean _ = events.tryAcquire(refresh() ? PERIOD.toMillis() : RETRY.toMillis(), TimeUnit.MILLISECONDS);
+                boolean _ = events.tryAcquire(refresh() ? RESYNC_INTERVAL.toMillis() : RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS);
                 events.drainPermits();
             }
         } catch (InterruptedException e) {
@@ -118,20 +118,20 @@ public final class AttachedContainerWatcher implements AutoCloseable {
 
     private boolean refresh() throws InterruptedException {
         try {
-            Optional<AttachedContainers> found = Optional.of(list());
-            if (!found.equals(current)) {
-                current = found;
-                changed.run();
+            Optional<AttachedContainers> attached = Optional.of(list());
+            if (!attached.equals(current)) {
+                current = attached;
+                onChange.run();
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(MIN_REFRESH_INTERVAL);
             return true;
-        } catch (ContainerRuntimeException | Refused e) {
+        } catch (ContainerRuntimeException | EngineApiException e) {
             log.debug("Listing attached containers failed; retrying", e);
             return false;
         }
     }
 
-    private AttachedContainers list() throws ContainerRuntimeException, Refused, InterruptedException {
+    private AttachedContainers list() throws ContainerRuntimeException, EngineApiException, InterruptedException {
         Map<String, String> clusterIds = engine.call("list networks", TIMEOUT,
                 docker -> docker.listNetworksCmd().withFilter("label", List.of(networkLabel)).exec()).stream()
                 .collect(Collectors.toMap(Network::getId,
@@ -140,34 +140,34 @@ public final class AttachedContainerWatcher implements AutoCloseable {
                 ? List.of()
                 : engine.call("list containers", TIMEOUT,
                         docker -> docker.listContainersCmd().withNetworkFilter(clusterIds.keySet()).exec());
-        List<AttachedContainer> found = new ArrayList<>();
+        List<AttachedContainer> attached = new ArrayList<>();
         for (Container container : running) {
             if (container.getLabels() == null || !container.getLabels().containsKey(ContainerLabels.TASK)) {
-                found.add(describe(container, clusterIds));
+                attached.add(describe(container, clusterIds));
             }
         }
         aliasesByEndpoint.keySet().retainAll(running.stream().flatMap(container -> endpoints(container).stream())
                 .map(ContainerNetwork::getEndpointId).collect(Collectors.toSet()));
-        found.sort(Comparator.comparing(AttachedContainer::getName));
-        return AttachedContainers.newBuilder().addAllContainers(found).build();
+        attached.sort(Comparator.comparing(AttachedContainer::getName));
+        return AttachedContainers.newBuilder().addAllContainers(attached).build();
     }
 
     private AttachedContainer describe(Container container, Map<String, String> clusterIds)
-            throws ContainerRuntimeException, Refused, InterruptedException {
+            throws ContainerRuntimeException, EngineApiException, InterruptedException {
         // Names with a second slash belong to legacy links.
-        AttachedContainer.Builder described = AttachedContainer.newBuilder().setName(
+        AttachedContainer.Builder builder = AttachedContainer.newBuilder().setName(
                 Stream.of(container.getNames()).filter(name -> name.lastIndexOf('/') == 0).findFirst().orElse("/")
                         .substring(1));
         for (ContainerNetwork endpoint : endpoints(container)) {
             String network = clusterIds.get(endpoint.getNetworkID());
             if (network == null) {
-                described.setLocalGateway(described.getLocalGateway() || !Strings.isNullOrEmpty(endpoint.getGateway()));
+                builder.setLocalGateway(builder.getLocalGateway() || !Strings.isNullOrEmpty(endpoint.getGateway()));
             } else if (!Strings.isNullOrEmpty(endpoint.getIpAddress())) {
-                described.addEndpoints(ContainerEndpoint.newBuilder().setNetworkId(network)
+                builder.addEndpoints(ContainerEndpoint.newBuilder().setNetworkId(network)
                         .setAddress(endpoint.getIpAddress()).addAllAliases(aliases(container, endpoint)));
             }
         }
-        return described.build();
+        return builder.build();
     }
 
     private static List<ContainerNetwork> endpoints(Container container) {
@@ -179,27 +179,27 @@ public final class AttachedContainerWatcher implements AutoCloseable {
      * Returns the aliases that the engine resolves on its own node, including the container's host name and short id.
      */
     private List<String> aliases(Container container, ContainerNetwork endpoint)
-            throws ContainerRuntimeException, Refused, InterruptedException {
-        List<String> known = aliasesByEndpoint.get(endpoint.getEndpointId());
-        if (known != null) {
-            return known;
+            throws ContainerRuntimeException, EngineApiException, InterruptedException {
+        List<String> cached = aliasesByEndpoint.get(endpoint.getEndpointId());
+        if (cached != null) {
+            return cached;
         }
         InspectContainerResponse inspected;
         try {
             inspected = engine.call("inspect " + container.getId(), TIMEOUT,
                     docker -> docker.inspectContainerCmd(container.getId()).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return List.of();
             }
             throw e;
         }
-        Set<String> aliases = new TreeSet<>(List.of(container.getId().substring(0, SHORT_ID)));
+        Set<String> aliases = new TreeSet<>(List.of(container.getId().substring(0, SHORT_ID_LENGTH)));
         Optional.ofNullable(inspected.getConfig().getHostName()).filter(name -> !name.isEmpty())
                 .ifPresent(aliases::add);
         inspected.getNetworkSettings().getNetworks().values().stream()
-                .filter(one -> Objects.equals(one.getNetworkID(), endpoint.getNetworkID()))
-                .forEach(one -> aliases.addAll(Objects.requireNonNullElse(one.getAliases(), List.of())));
+                .filter(candidate -> Objects.equals(candidate.getNetworkID(), endpoint.getNetworkID()))
+                .forEach(candidate -> aliases.addAll(Objects.requireNonNullElse(candidate.getAliases(), List.of())));
         aliasesByEndpoint.put(endpoint.getEndpointId(), List.copyOf(aliases));
         return List.copyOf(aliases);
     }

@@ -26,7 +26,7 @@ import java.util.Set;
 final class ContainerCreateRequest {
 
     /** The spec fields that this translation implements. */
-    static final Set<String> HONOURED = Set.of("container.image", "container.labels", "container.command",
+    static final Set<String> SUPPORTED_FIELDS = Set.of("container.image", "container.labels", "container.command",
             "container.args", "container.hostname", "container.env", "container.dir", "container.user",
             "container.groups", "container.init", "container.stop_signal", "container.tty", "container.read_only",
             "container.stop_grace_period", "container.health", "container.secrets", "container.configs",
@@ -46,30 +46,30 @@ final class ContainerCreateRequest {
      * @param rootless true if the engine is rootless, in which case the host reaches the container only at ports
      *     published on loopback
      */
-    static CreateContainerCmd fill(CreateContainerCmd create, NodeScope scope, ContainerRequest request,
-            Optional<LogConfig> bounds, boolean rootless) {
+    static CreateContainerCmd populate(CreateContainerCmd create, NodeScope scope, ContainerRequest request,
+            Optional<LogConfig> logRotation, boolean rootless) {
         create.withName(request.name()).withLabels(ContainerLabels.of(scope, request));
-        describeProcess(create, request.spec());
+        configureProcess(create, request.spec());
         if (request.spec().hasHealth()) {
-            create.withHealthcheck(health(request.spec().getHealth()));
+            create.withHealthcheck(healthCheck(request.spec().getHealth()));
         }
-        ExtendedHostConfig host = host(request.task());
-        Ports ports = bindings(request, rootless);
+        ExtendedHostConfig hostConfig = hostConfig(request.task());
+        Ports ports = portBindings(request, rootless);
         if (!ports.getBindings().isEmpty()) {
             create.withExposedPorts(List.copyOf(ports.getBindings().keySet()));
-            host.withPortBindings(ports);
+            hostConfig.withPortBindings(ports);
         }
-        host.logTo(request.task().getLogDriver(), bounds);
-        ContainerNetworks.describe(create, host, request);
-        return create.withHostConfig(host);
+        hostConfig.logTo(request.task().getLogDriver(), logRotation);
+        ContainerNetworks.configure(create, hostConfig, request);
+        return create.withHostConfig(hostConfig);
     }
 
     /** Rounds up to whole seconds, the engine's unit, so that the grace period is never shorter than requested. */
-    static int wholeSeconds(java.time.Duration grace) {
+    static int ceilSeconds(java.time.Duration grace) {
         return Math.toIntExact(grace.plusSeconds(1).minusNanos(1).toSeconds());
     }
 
-    private static void describeProcess(CreateContainerCmd create, ContainerSpec spec) {
+    private static void configureProcess(CreateContainerCmd create, ContainerSpec spec) {
         if (spec.getCommandCount() > 0) {
             create.withEntrypoint(spec.getCommandList());
         }
@@ -96,7 +96,7 @@ final class ContainerCreateRequest {
         }
         if (spec.hasStopGracePeriod()) {
             // Only for a manual stop; the agent passes the timeout with each stop request.
-            create.withStopTimeout(wholeSeconds(java.time.Duration.ofSeconds(spec.getStopGracePeriod().getSeconds(),
+            create.withStopTimeout(ceilSeconds(java.time.Duration.ofSeconds(spec.getStopGracePeriod().getSeconds(),
                     spec.getStopGracePeriod().getNanos())));
         }
     }
@@ -105,7 +105,7 @@ final class ContainerCreateRequest {
      * The engine uses the image's value for each field that is 0 or empty. Engines before API 1.44 ignore the start
      * interval.
      */
-    private static HealthCheck health(HealthConfig config) {
+    private static HealthCheck healthCheck(HealthConfig config) {
         HealthCheck check = new HealthCheck()
                 .withInterval(nanos(config.getInterval()))
                 .withTimeout(nanos(config.getTimeout()))
@@ -115,67 +115,67 @@ final class ContainerCreateRequest {
         return config.getTestCount() > 0 ? check.withTest(config.getTestList()) : check;
     }
 
-    private static ExtendedHostConfig host(TaskSpec task) {
-        ExtendedHostConfig host = new ExtendedHostConfig();
-        host.add(task.getContainer());
-        limit(host, task.getResources());
+    private static ExtendedHostConfig hostConfig(TaskSpec task) {
+        ExtendedHostConfig hostConfig = new ExtendedHostConfig();
+        hostConfig.add(task.getContainer());
+        applyResources(hostConfig, task.getResources());
         if (task.getContainer().getReadOnly()) {
-            host.withReadonlyRootfs(true);
+            hostConfig.withReadonlyRootfs(true);
         }
         if (task.getContainer().getInit()) {
-            host.withInit(true);
+            hostConfig.withInit(true);
         }
         if (task.getContainer().getGroupsCount() > 0) {
-            host.withGroupAdd(task.getContainer().getGroupsList());
+            hostConfig.withGroupAdd(task.getContainer().getGroupsList());
         }
         if (task.getContainer().getMountsCount() > 0) {
-            host.withMounts(EngineMounts.of(task.getContainer()));
+            hostConfig.withMounts(EngineMounts.of(task.getContainer()));
         }
-        return host;
+        return hostConfig;
     }
 
-    private static void limit(HostConfig host, Resources resources) {
+    private static void applyResources(HostConfig hostConfig, Resources resources) {
         long memory = resources.getLimits().getMemoryBytes();
         long reserved = resources.getReservations().getMemoryBytes();
         if (resources.getLimits().getNanoCpus() > 0) {
-            host.withNanoCPUs(resources.getLimits().getNanoCpus());
+            hostConfig.withNanoCPUs(resources.getLimits().getNanoCpus());
         }
         if (memory > 0) {
-            host.withMemory(memory);
+            hostConfig.withMemory(memory);
         }
         if (reserved > 0) {
             // The soft limit that applies under memory pressure. Engines reject a reservation above the hard limit.
-            host.withMemoryReservation(memory > 0 ? Math.min(reserved, memory) : reserved);
+            hostConfig.withMemoryReservation(memory > 0 ? Math.min(reserved, memory) : reserved);
         }
         if (resources.getLimits().getPids() > 0) {
-            host.withPidsLimit(resources.getLimits().getPids());
+            hostConfig.withPidsLimit(resources.getLimits().getPids());
         }
         if (resources.hasSwapBytes() && memory > 0) {
             // The engine's value is the sum of memory and swap.
-            host.withMemorySwap(resources.getSwapBytes() < 0 ? UNLIMITED : memory + resources.getSwapBytes());
+            hostConfig.withMemorySwap(resources.getSwapBytes() < 0 ? UNLIMITED : memory + resources.getSwapBytes());
         }
         if (resources.hasMemorySwappiness()) {
-            host.withMemorySwappiness(resources.getMemorySwappiness());
+            hostConfig.withMemorySwappiness(resources.getMemorySwappiness());
         }
     }
 
-    private static Ports bindings(ContainerRequest request, boolean rootless) {
+    private static Ports portBindings(ContainerRequest request, boolean rootless) {
         Ports bindings = new Ports();
         for (PortConfig port : request.task().getPortsList()) {
-            bindings.bind(exposed(port.getProtocol(), port.getTargetPort()), port.getPublishedPort() == 0
+            bindings.bind(exposedPort(port.getProtocol(), port.getTargetPort()), port.getPublishedPort() == 0
                     ? Ports.Binding.empty()
                     : Ports.Binding.bindPort(port.getPublishedPort()));
         }
         if (rootless) {
             request.endpointPorts().stream()
-                    .map(port -> exposed(port.getProtocol(), port.getTargetPort()))
+                    .map(port -> exposedPort(port.getProtocol(), port.getTargetPort()))
                     .distinct()
-                    .forEach(port -> bindings.bind(port, Ports.Binding.bindIp(ContainerInspection.ITSELF)));
+                    .forEach(port -> bindings.bind(port, Ports.Binding.bindIp(ContainerInspection.LOOPBACK)));
         }
         return bindings;
     }
 
-    private static ExposedPort exposed(PortConfig.Protocol protocol, int port) {
+    private static ExposedPort exposedPort(PortConfig.Protocol protocol, int port) {
         return new ExposedPort(port,
                 protocol == PortConfig.Protocol.UDP ? InternetProtocol.UDP : InternetProtocol.TCP);
     }

@@ -8,7 +8,7 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.IOException;
@@ -33,20 +33,20 @@ final class ContainerEvents implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(ContainerEvents.class);
 
-    private static final String PATH = "/events?filters=" + URLEncoder.encode(
+    private static final String EVENTS_PATH = "/events?filters=" + URLEncoder.encode(
             "{\"type\":[\"container\"],\"event\":[\"health_status\",\"start\"],\"label\":[\"" + ContainerLabels.TASK
                     + "\"]}",
             StandardCharsets.UTF_8);
-    private static final Duration RECONNECT = Duration.ofSeconds(1);
+    private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
 
     private final EngineConnection engine;
     private final ConcurrentHashMap<String, Subscription> subscriptions = new ConcurrentHashMap<>();
-    private final AtomicBoolean begun = new AtomicBoolean();
+    private final AtomicBoolean started = new AtomicBoolean();
     private final Thread reader;
 
     ContainerEvents(EngineConnection engine) {
         this.engine = engine;
-        this.reader = Thread.ofVirtual().name("docker-events").unstarted(this::read);
+        this.reader = Thread.ofVirtual().name("docker-events").unstarted(this::readEvents);
     }
 
     /**
@@ -55,14 +55,14 @@ final class ContainerEvents implements AutoCloseable {
     Subscription subscribe(String containerId) {
         Subscription subscription = new Subscription(containerId);
         subscriptions.put(containerId, subscription);
-        if (begun.compareAndSet(false, true)) {
+        if (started.compareAndSet(false, true)) {
             reader.start();
         }
         return subscription;
     }
 
     /** True if the engine's event history has a request to signal the container within the given past interval. */
-    boolean tellOfSignal(String containerId, Instant from, Instant to) throws ContainerRuntimeException, InterruptedException {
+    boolean wasSignalled(String containerId, Instant from, Instant to) throws ContainerRuntimeException, InterruptedException {
         String filters = "{\"type\":[\"container\"],\"event\":[\"kill\"],\"container\":[\"" + containerId + "\"]}";
         try {
             return engine.stream("past events", Method.GET, "/events?since=" + timestamp(from) + "&until="
@@ -70,7 +70,7 @@ final class ContainerEvents implements AutoCloseable {
                     response -> new BufferedReader(
                             new InputStreamReader(response.getBody(), StandardCharsets.UTF_8)).lines()
                             .anyMatch(event -> containerId(event).equals(containerId)));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             log.debug("Whether container {} got a signal is unknown", containerId, e);
             return false;
         }
@@ -82,7 +82,7 @@ final class ContainerEvents implements AutoCloseable {
 
     @Override
     public void close() {
-        begun.set(true);
+        started.set(true);
         reader.interrupt();
     }
 
@@ -90,16 +90,16 @@ final class ContainerEvents implements AutoCloseable {
     final class Subscription implements AutoCloseable {
 
         private final String containerId;
-        private final Semaphore news = new Semaphore(0);
+        private final Semaphore wakeups = new Semaphore(0);
 
         private Subscription(String containerId) {
             this.containerId = containerId;
         }
 
         /** Waits until an event may have occurred since the last call, at most for the timeout. */
-        void await(Duration limit) throws InterruptedException {
-            if (news.tryAcquire(limit.toNanos(), TimeUnit.NANOSECONDS)) {
-                news.drainPermits();
+        void await(Duration timeout) throws InterruptedException {
+            if (wakeups.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+                wakeups.drainPermits();
             }
         }
 
@@ -109,15 +109,15 @@ final class ContainerEvents implements AutoCloseable {
         }
     }
 
-    private void read() {
+    private void readEvents() {
         try {
             while (true) {
                 try {
-                    var _ = engine.stream("events", Method.GET, PATH, this::deliver);
-                } catch (ContainerRuntimeException | Refused e) {
+                    var _ = engine.stream("events", Method.GET, EVENTS_PATH, this::deliver);
+                } catch (ContainerRuntimeException | EngineApiException e) {
                     log.debug("No events from the engine, trying again", e);
                 }
-                Thread.sleep(RECONNECT);
+                Thread.sleep(RECONNECT_DELAY);
             }
         } catch (InterruptedException e) {
             log.debug("Closed");
@@ -126,12 +126,12 @@ final class ContainerEvents implements AutoCloseable {
 
     private boolean deliver(DockerHttpClient.Response response) throws IOException {
         // Events from before this connection were missed, so wake all subscribers.
-        subscriptions.values().forEach(subscription -> subscription.news.release());
+        subscriptions.values().forEach(subscription -> subscription.wakeups.release());
         BufferedReader lines = new BufferedReader(new InputStreamReader(response.getBody(), StandardCharsets.UTF_8));
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
             Subscription subscription = subscriptions.get(containerId(line));
             if (subscription != null) {
-                subscription.news.release();
+                subscription.wakeups.release();
             }
         }
         throw new EOFException("the engine told its last event");

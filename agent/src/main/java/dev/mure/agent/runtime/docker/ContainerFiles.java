@@ -25,7 +25,7 @@ import java.util.Optional;
  */
 record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, String> mounts, List<String> variables) {
 
-    private static final String SECRETS = "/run/secrets";
+    private static final String SECRETS_DIRECTORY = "/run/secrets";
 
     static ContainerFiles of(List<TaskFile> files) {
         Map<String, TaskFileMounts.Entry> entries = new LinkedHashMap<>();
@@ -33,9 +33,9 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
         List<String> variables = new ArrayList<>();
         for (TaskFile file : files) {
             file.path().ifPresent(path -> {
-                if (path.startsWith(SECRETS + '/')) {
-                    entries.put("secrets" + path.substring(SECRETS.length()), entry(file));
-                    mounts.put(SECRETS, "secrets");
+                if (path.startsWith(SECRETS_DIRECTORY + '/')) {
+                    entries.put("secrets" + path.substring(SECRETS_DIRECTORY.length()), entry(file));
+                    mounts.put(SECRETS_DIRECTORY, "secrets");
                 } else {
                     String name = "files/" + mounts.size();
                     entries.put(name, entry(file));
@@ -46,7 +46,7 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                 // Must be readable by any user that the container runs as.
                 entries.put("variables/" + file.env(),
                         new TaskFileMounts.Entry(file.content(), Optional.of(0), Optional.of(0), 0444));
-                mounts.put(SecretEnvLauncher.DIRECTORY, "variables");
+                mounts.put(SecretEnvLauncher.VARIABLES_DIRECTORY, "variables");
                 variables.add(file.env());
             }
         }
@@ -55,10 +55,10 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
 
     private static TaskFileMounts.Entry entry(TaskFile file) {
         FileTarget target = file.target().orElseThrow();
-        return new TaskFileMounts.Entry(file.content(), id(target.getUid()), id(target.getGid()), target.getMode());
+        return new TaskFileMounts.Entry(file.content(), parseId(target.getUid()), parseId(target.getGid()), target.getMode());
     }
 
-    private static Optional<Integer> id(String number) {
+    private static Optional<Integer> parseId(String number) {
         return Optional.of(number.isEmpty() ? 0 : Integer.valueOf(number));
     }
 
@@ -66,16 +66,16 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
      * Adds the mounts to the create command. Uses {@code Mounts}, which fail on a missing source, unlike {@code Binds},
      * which would create an empty directory.
      */
-    CreateContainerCmd mount(CreateContainerCmd create, Path directory) {
+    CreateContainerCmd addMounts(CreateContainerCmd create, Path directory) {
         if (mounts.isEmpty()) {
             return create;
         }
-        HostConfig host = Objects.requireNonNull(create.getHostConfig());
-        List<Mount> all = new ArrayList<>(Objects.requireNonNullElse(host.getMounts(), List.of()));
-        mounts.forEach((place, source) -> all.add(new Mount().withType(MountType.BIND)
+        HostConfig hostConfig = Objects.requireNonNull(create.getHostConfig());
+        List<Mount> allMounts = new ArrayList<>(Objects.requireNonNullElse(hostConfig.getMounts(), List.of()));
+        mounts.forEach((containerPath, source) -> allMounts.add(new Mount().withType(MountType.BIND)
                 .withSource(directory.resolve(source).toString())
-                .withTarget(place)
+                .withTarget(containerPath)
                 .withReadOnly(true)));
-        return create.withHostConfig(host.withMounts(all));
+        return create.withHostConfig(hostConfig.withMounts(allMounts));
     }
 }

@@ -34,12 +34,12 @@ import java.util.stream.Stream;
  * @param address the container's address in a network of the engine's host, while it is running in one
  * @param awaitingListen true if a container without a health check is not listening on a port yet
  */
-record ContainerInspection(ContainerState state, EngineHealthStatus checked, List<PortConfig> ports, List<PortConfig> ownPorts,
+record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth, List<PortConfig> ports, List<PortConfig> loopbackPorts,
         ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
-        boolean begins) {
+        boolean awaitingListen) {
 
-    private static final int KILLED = 128 + 9;
-    static final String ITSELF = "127.0.0.1";
+    private static final int SIGKILL_EXIT_CODE = 128 + 9;
+    static final String LOOPBACK = "127.0.0.1";
 
     /**
      * Interprets an inspect response.
@@ -47,31 +47,31 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
      * @param rootless true if the engine is rootless, in which case the ports at 127.0.0.1 are those added by
      *     {@link ContainerCreateRequest}
      */
-    static ContainerInspection of(InspectContainerResponse answer, boolean begins, boolean rootless) {
-        ContainerState state = state(answer.getState());
-        return new ContainerInspection(state, begins ? EngineHealthStatus.BEGINNING : EngineHealthStatus.of(answer),
+    static ContainerInspection of(InspectContainerResponse response, boolean awaitingListen, boolean rootless) {
+        ContainerState state = state(response.getState());
+        return new ContainerInspection(state, awaitingListen ? EngineHealthStatus.AWAITING_LISTEN : EngineHealthStatus.of(response),
                 state instanceof ContainerState.Running
-                        ? ports(answer, binding -> !rootless || !isAtLoopback(binding))
+                        ? ports(response, binding -> !rootless || !isAtLoopback(binding))
                         : List.of(),
                 state instanceof ContainerState.Running
-                        ? ports(answer, binding -> rootless && isAtLoopback(binding))
+                        ? ports(response, binding -> rootless && isAtLoopback(binding))
                         : List.of(),
-                ImageName.parse(Objects.requireNonNullElse(answer.getConfig().getImage(), "")),
-                ImageJson.volumes(Objects.requireNonNullElse(answer.getConfig().getVolumes(), Map.<String, Object>of())
+                ImageName.parse(Objects.requireNonNullElse(response.getConfig().getImage(), "")),
+                ImageJson.volumes(Objects.requireNonNullElse(response.getConfig().getVolumes(), Map.<String, Object>of())
                         .keySet()),
                 state instanceof ContainerState.Exited
-                        ? Optional.ofNullable(answer.getState().getFinishedAt()).map(Instant::parse)
+                        ? Optional.ofNullable(response.getState().getFinishedAt()).map(Instant::parse)
                         : Optional.empty(),
-                state instanceof ContainerState.Running ? address(answer) : Optional.empty(), begins);
+                state instanceof ContainerState.Running ? address(response) : Optional.empty(), awaitingListen);
     }
 
     /** Returns a copy whose container is lost because the engine restarted. */
-    ContainerInspection endedWithEngine() {
-        return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"), checked, ports,
-                ownPorts, image, imageVolumes, finishedAt, address, false);
+    ContainerInspection asLostWithEngine() {
+        return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"), engineHealth, ports,
+                loopbackPorts, image, imageVolumes, finishedAt, address, false);
     }
 
-    ExistingContainer held(ContainerRef container) {
+    ExistingContainer toExistingContainer(ContainerRef container) {
         return new ExistingContainer(container, state, health(), image.digest(), ports, imageVolumes);
     }
 
@@ -80,15 +80,15 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
      * engine.
      */
     ContainerHealth health() {
-        return isRunning() && !checked.isCertain(Instant.MAX) ? new ContainerHealth.Starting() : checked.said();
+        return isRunning() && !engineHealth.isConclusive(Instant.MAX) ? new ContainerHealth.Starting() : engineHealth.reported();
     }
 
     boolean isRunning() {
         return state instanceof ContainerState.Running;
     }
 
-    boolean isOnNodesNetwork() {
-        return address.filter(ITSELF::equals).isPresent();
+    boolean usesHostNetwork() {
+        return address.filter(LOOPBACK::equals).isPresent();
     }
 
     private static ContainerState state(InspectContainerResponse.ContainerState state) {
@@ -98,7 +98,7 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
                     new ContainerState.Running(Objects.requireNonNullElse(state.getPidLong(), 0L));
             default -> {
                 int code = Math.toIntExact(Objects.requireNonNullElse(state.getExitCodeLong(), 0L));
-                yield new ContainerState.Exited(code, cause(code, state));
+                yield new ContainerState.Exited(code, exitCause(code, state));
             }
         };
     }
@@ -107,22 +107,22 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
      * Describes the cause of an exit. The engine's OOM flag is set if any process was killed, which may have been a
      * helper long before the exit.
      */
-    private static String cause(int code, InspectContainerResponse.ContainerState state) {
+    private static String exitCause(int code, InspectContainerResponse.ContainerState state) {
         String error = Objects.requireNonNullElse(state.getError(), "");
         if (!Boolean.TRUE.equals(state.getOOMKilled())) {
             return error;
         }
-        return code == KILLED
+        return code == SIGKILL_EXIT_CODE
                 ? "out of memory"
                 : Stream.of(error, "one of its processes was killed for want of memory")
                         .filter(text -> !text.isEmpty())
                         .collect(Collectors.joining("; "));
     }
 
-    private static Optional<String> address(InspectContainerResponse answer) {
-        Map<String, ContainerNetwork> networks = answer.getNetworkSettings().getNetworks();
-        if (networks.containsKey(ContainerNetworks.NODES_OWN)) {
-            return Optional.of(ITSELF);
+    private static Optional<String> address(InspectContainerResponse response) {
+        Map<String, ContainerNetwork> networks = response.getNetworkSettings().getNetworks();
+        if (networks.containsKey(ContainerNetworks.HOST_MODE)) {
+            return Optional.of(LOOPBACK);
         }
         return networks.values().stream()
                 .flatMap(network -> Stream.of(network.getIpAddress(), network.getGlobalIPv6Address()))
@@ -131,17 +131,17 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
     }
 
     /** Returns the loopback address at which only this host reaches a port of the container. */
-    Optional<InetSocketAddress> ownPort(PortConfig.Protocol protocol, int target) {
-        return ownPorts.stream()
-                .filter(port -> port.getTargetPort() == target
+    Optional<InetSocketAddress> loopbackEndpoint(PortConfig.Protocol protocol, int targetPort) {
+        return loopbackPorts.stream()
+                .filter(port -> port.getTargetPort() == targetPort
                         && (port.getProtocol() == PortConfig.Protocol.UDP) == (protocol == PortConfig.Protocol.UDP))
                 .map(port -> new InetSocketAddress(InetAddress.getLoopbackAddress(), port.getPublishedPort()))
                 .findFirst();
     }
 
-    private static List<PortConfig> ports(InspectContainerResponse answer, Predicate<Ports.Binding> which) {
-        return answer.getNetworkSettings().getPorts().getBindings().entrySet().stream()
-                .flatMap(entry -> published(entry, which))
+    private static List<PortConfig> ports(InspectContainerResponse response, Predicate<Ports.Binding> filter) {
+        return response.getNetworkSettings().getPorts().getBindings().entrySet().stream()
+                .flatMap(entry -> published(entry, filter))
                 .distinct()
                 .sorted(Comparator.comparing(PortConfig::getProtocol).thenComparingInt(PortConfig::getTargetPort)
                         .thenComparingInt(PortConfig::getPublishedPort))
@@ -152,12 +152,12 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
      * Each port is listed once per IP family, possibly with different host ports; the IPv4 binding takes precedence.
      */
     private static Stream<PortConfig> published(Map.Entry<ExposedPort, Ports.Binding[]> entry,
-            Predicate<Ports.Binding> which) {
+            Predicate<Ports.Binding> filter) {
         List<Ports.Binding> bindings = Stream.of(Objects.requireNonNullElse(entry.getValue(), new Ports.Binding[0]))
-                .filter(which)
+                .filter(filter)
                 .toList();
-        List<Ports.Binding> overIpv4 = bindings.stream().filter(binding -> !isIpv6(binding)).toList();
-        return (overIpv4.isEmpty() ? bindings : overIpv4).stream().map(binding -> PortConfig.newBuilder()
+        List<Ports.Binding> ipv4Bindings = bindings.stream().filter(binding -> !isIpv6(binding)).toList();
+        return (ipv4Bindings.isEmpty() ? bindings : ipv4Bindings).stream().map(binding -> PortConfig.newBuilder()
                 .setProtocol(entry.getKey().getProtocol() == InternetProtocol.UDP
                         ? PortConfig.Protocol.UDP
                         : PortConfig.Protocol.TCP)
@@ -168,7 +168,7 @@ record ContainerInspection(ContainerState state, EngineHealthStatus checked, Lis
     }
 
     private static boolean isAtLoopback(Ports.Binding binding) {
-        return ITSELF.equals(binding.getHostIp());
+        return LOOPBACK.equals(binding.getHostIp());
     }
 
     private static boolean isIpv6(Ports.Binding binding) {

@@ -21,7 +21,7 @@ final class ContainerLabels {
     static final String SLOT = "dev.mure.slot";
 
     /** Prefix of Swarm's container labels, by which dashboards and log shippers group containers. */
-    private static final String DOCKERS = "com.docker.swarm.";
+    private static final String SWARM_PREFIX = "com.docker.swarm.";
 
     private ContainerLabels() {}
 
@@ -31,28 +31,28 @@ final class ContainerLabels {
         for (Label label : request.spec().getLabelsList()) {
             labels.put(label.getKey(), label.getValue());
         }
-        labels.putAll(scope(scope));
+        labels.putAll(forNode(scope));
         labels.put(TASK, request.taskId());
         labels.put(REVISION, Long.toString(request.revision()));
         labels.put(SERVICE_ID, request.serviceId());
         labels.put(SERVICE_NAME, request.serviceName());
         labels.put(SLOT, Integer.toString(request.slot()));
-        labels.put(DOCKERS + "node.id", scope.nodeId());
-        labels.put(DOCKERS + "service.id", request.serviceId());
-        labels.put(DOCKERS + "service.name", request.serviceName());
-        labels.put(DOCKERS + "task", "");
-        labels.put(DOCKERS + "task.id", request.taskId());
-        labels.put(DOCKERS + "task.name", request.name());
+        labels.put(SWARM_PREFIX + "node.id", scope.nodeId());
+        labels.put(SWARM_PREFIX + "service.id", request.serviceId());
+        labels.put(SWARM_PREFIX + "service.name", request.serviceName());
+        labels.put(SWARM_PREFIX + "task", "");
+        labels.put(SWARM_PREFIX + "task.id", request.taskId());
+        labels.put(SWARM_PREFIX + "task.name", request.name());
         return labels;
     }
 
     /** Returns the labels that select all containers of a node. */
-    static Map<String, String> scope(NodeScope scope) {
+    static Map<String, String> forNode(NodeScope scope) {
         return Map.of(CLUSTER, scope.clusterId(), NODE, scope.nodeId());
     }
 
     /** Returns the labels that select the container of one task. */
-    static Map<String, String> task(NodeScope scope, String taskId) {
+    static Map<String, String> forTask(NodeScope scope, String taskId) {
         return Map.of(CLUSTER, scope.clusterId(), NODE, scope.nodeId(), TASK, taskId);
     }
 }

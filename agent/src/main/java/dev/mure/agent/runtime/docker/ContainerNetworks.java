@@ -9,7 +9,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.DnsConfig;
 import dev.mure.v1.NetworkAttachment;
 import java.time.Duration;
@@ -24,61 +24,61 @@ import java.util.Set;
 final class ContainerNetworks {
 
     /** The mode in which a container shares the host's network. */
-    static final String NODES_OWN = "host";
+    static final String HOST_MODE = "host";
     /** Built-in networks that exclude all others. {@code bridge} needs no mode: it is the engine's default. */
-    private static final Set<String> EXCLUSIVE_MODES = Set.of(NODES_OWN, "none");
+    private static final Set<String> EXCLUSIVE_MODES = Set.of(HOST_MODE, "none");
     /**
      * The resolver's default, set so that the engine does not copy the host's options. With any {@code ndots} among
      * those, even 0, engines do not forward unknown names without a dot, such as service names.
      */
-    private static final String USUAL_OPTION = "attempts:2";
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final String DEFAULT_DNS_OPTION = "attempts:2";
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final int FORBIDDEN = 403;
     private static final int CONFLICT = 409;
 
     private ContainerNetworks() {}
 
-    static void describe(CreateContainerCmd create, HostConfig host, ContainerRequest request) {
+    static void configure(CreateContainerCmd create, HostConfig hostConfig, ContainerRequest request) {
         NetworkAttachments attachments = request.attachments();
         DnsConfig dns = request.spec().getDns();
         if (dns.getSearchCount() > 0) {
-            host.withDnsSearch(dns.getSearchList());
+            hostConfig.withDnsSearch(dns.getSearchList());
         }
         if (dns.getOptionsCount() > 0) {
-            host.withDnsOptions(dns.getOptionsList());
+            hostConfig.withDnsOptions(dns.getOptionsList());
         }
         if (dns.getNameserversCount() > 0) {
-            host.withDns(dns.getNameserversList());
+            hostConfig.withDns(dns.getNameserversList());
         }
         Optional<String> mode = request.task().getNetworksList().stream().map(NetworkAttachment::getTarget)
                 .filter(EXCLUSIVE_MODES::contains).findFirst();
         if (mode.isPresent()) {
-            host.withNetworkMode(mode.get());
+            hostConfig.withNetworkMode(mode.get());
         } else if (!attachments.networks().isEmpty()) {
             Attachment first = attachments.networks().getFirst();
             // The agent's name server forwards all names except those of services to the task's own name servers.
-            host.withNetworkMode(first.network()).withDns(attachments.nameServers());
+            hostConfig.withNetworkMode(first.network()).withDns(attachments.nameServers());
             if (dns.getOptionsCount() == 0) {
-                host.withDnsOptions(List.of(USUAL_OPTION));
+                hostConfig.withDnsOptions(List.of(DEFAULT_DNS_OPTION));
             }
             create.withIpv4Address(first.address());
         }
     }
 
-    static void connectFurther(EngineConnection engine, ContainerRef container, NetworkAttachments attachments)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        List<Attachment> all = attachments.networks();
-        for (Attachment further : all.subList(Math.min(1, all.size()), all.size())) {
+    static void connectAdditional(EngineConnection engine, ContainerRef container, NetworkAttachments attachments)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        List<Attachment> networks = attachments.networks();
+        for (Attachment additional : networks.subList(Math.min(1, networks.size()), networks.size())) {
             try {
-                engine.run("connect " + container.id() + " to " + further.network(), LIMIT,
+                engine.run("connect " + container.id() + " to " + additional.network(), TIMEOUT,
                         docker -> docker.connectToNetworkCmd()
                                 .withContainerId(container.id())
-                                .withNetworkId(further.network())
+                                .withNetworkId(additional.network())
                                 .withContainerNetwork(new ContainerNetwork().withIpamConfig(
-                                        new ContainerNetwork.Ipam().withIpv4Address(further.address())))
+                                        new ContainerNetwork.Ipam().withIpv4Address(additional.address())))
                                 .exec());
-            } catch (Refused e) {
-                if (!isThere(e)) {
+            } catch (EngineApiException e) {
+                if (!isAlreadyConnected(e)) {
                     throw e;
                 }
             }
@@ -86,7 +86,7 @@ final class ContainerNetworks {
     }
 
     /** True if the container is already connected, which engines report in several ways. */
-    private static boolean isThere(Refused e) {
+    private static boolean isAlreadyConnected(EngineApiException e) {
         return (e.status() == FORBIDDEN || e.status() == CONFLICT) && e.reason().contains("already");
     }
 }

@@ -6,7 +6,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCommand;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -33,24 +33,24 @@ final class DockerExec implements RunningCommand {
 
     private static final Logger log = LoggerFactory.getLogger(DockerExec.class);
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final int MAX_HEAD_BYTES = 16 << 10;
-    private static final int PART_BYTES = 1 << 15;
+    private static final int BUFFER_BYTES = 1 << 15;
     private static final int FRAME_HEADER_BYTES = 8;
-    private static final int ERROR_OUTPUT = 2;
-    private static final int KILLED = 137;
+    private static final int STDERR_STREAM = 2;
+    private static final int SIGKILL_EXIT_CODE = 137;
     /** Prefix of the error that the engine sends in place of the output if it cannot start the command. */
-    private static final ByteString UNSTARTED = ByteString.copyFromUtf8("OCI runtime exec failed: ");
+    private static final ByteString START_ERROR_PREFIX = ByteString.copyFromUtf8("OCI runtime exec failed: ");
 
     private final EngineConnection engine;
     private final String id;
     private final boolean terminal;
     private final SocketChannel channel;
-    private final ByteBuffer received = ByteBuffer.allocate(PART_BYTES).flip();
+    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).flip();
     /** Unread bytes of the current frame. */
-    private int left;
-    private boolean error;
-    private Optional<String> refusal = Optional.empty();
+    private int frameRemaining;
+    private boolean stderrFrame;
+    private Optional<String> startError = Optional.empty();
 
     private DockerExec(EngineConnection engine, String id, boolean terminal, SocketChannel channel) {
         this.engine = engine;
@@ -65,25 +65,25 @@ final class DockerExec implements RunningCommand {
      * @param id the engine's id of the exec instance
      */
     static DockerExec start(EngineConnection engine, String address, String id, TaskCommand command)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        Optional<ApiVersion> version = engine.call("version", ASK_LIMIT, _ -> engine.version());
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        Optional<ApiVersion> version = engine.call("version", REQUEST_TIMEOUT, _ -> engine.version());
         TerminalSize size = command.getTerminal();
-        boolean sized = size.getRows() > 0 && InitialTerminalSize.isKnownTo(version);
+        boolean sendSize = size.getRows() > 0 && InitialTerminalSize.isSupportedBy(version);
         try {
             SocketChannel channel = connect(address);
-            DockerExec started = new DockerExec(engine, id, command.hasTerminal(), channel);
+            DockerExec exec = new DockerExec(engine, id, command.hasTerminal(), channel);
             try {
-                started.upgrade(version.map(spoken -> "/v" + spoken).orElse("") + "/exec/" + id + "/start",
+                exec.upgrade(version.map(apiVersion -> "/v" + apiVersion).orElse("") + "/exec/" + id + "/start",
                         "{\"Detach\":false,\"Tty\":" + command.hasTerminal()
-                                + (sized
+                                + (sendSize
                                         ? ",\"ConsoleSize\":[" + size.getRows() + "," + size.getColumns() + "]"
                                         : "")
                                 + "}");
-                if (size.getRows() > 0 && !sized) {
-                    started.resize(size);
+                if (size.getRows() > 0 && !sendSize) {
+                    exec.resize(size);
                 }
-                return started;
-            } catch (IOException | Refused | RuntimeException e) {
+                return exec;
+            } catch (IOException | EngineApiException | RuntimeException e) {
                 channel.close();
                 throw e;
             }
@@ -103,64 +103,64 @@ final class DockerExec implements RunningCommand {
         return SocketChannel.open(new InetSocketAddress(uri.getHost(), uri.getPort()));
     }
 
-    private void upgrade(String path, String body) throws IOException, Refused {
+    private void upgrade(String path, String body) throws IOException, EngineApiException {
         write(ByteBuffer.wrap(("POST " + path + " HTTP/1.1\r\nHost: docker\r\nContent-Type: application/json\r\n"
                 + "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
                 .getBytes(StandardCharsets.US_ASCII)));
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n") < 0) {
-            if (head.length() > MAX_HEAD_BYTES || !hasReceived()) {
+            if (head.length() > MAX_HEAD_BYTES || !fillBuffer()) {
                 throw new IOException("its answer is not HTTP");
             }
-            head.append((char) (received.get() & 0xff));
+            head.append((char) (buffer.get() & 0xff));
         }
         int status = Integer.parseInt(head.substring("HTTP/1.1 ".length(), "HTTP/1.1 ".length() + 3));
         if (status != 101 && status != 200) {
             StringBuilder reason = new StringBuilder();
-            while (received.hasRemaining()) {
-                reason.append((char) (received.get() & 0xff));
+            while (buffer.hasRemaining()) {
+                reason.append((char) (buffer.get() & 0xff));
             }
-            throw EngineConnection.refused(status, reason.toString());
+            throw EngineConnection.parseError(status, reason.toString());
         }
     }
 
     @Override
     public TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException {
-        if ((!terminal && left == 0 && !nextFrame()) || !hasReceived()) {
-            return exit();
+        if ((!terminal && frameRemaining == 0 && !nextFrame()) || !fillBuffer()) {
+            return readExitCode();
         }
-        byte[] data = new byte[terminal ? received.remaining() : Math.min(left, received.remaining())];
-        received.get(data);
-        left -= terminal ? 0 : data.length;
-        ByteString part = ByteString.copyFrom(data);
-        if (part.startsWith(UNSTARTED)) {
-            refusal = Optional.of(part.toStringUtf8());
+        byte[] data = new byte[terminal ? buffer.remaining() : Math.min(frameRemaining, buffer.remaining())];
+        buffer.get(data);
+        frameRemaining -= terminal ? 0 : data.length;
+        ByteString chunk = ByteString.copyFrom(data);
+        if (chunk.startsWith(START_ERROR_PREFIX)) {
+            startError = Optional.of(chunk.toStringUtf8());
         }
-        return error
-                ? TaskOutput.newBuilder().setErrorData(part).build()
-                : TaskOutput.newBuilder().setData(part).build();
+        return stderrFrame
+                ? TaskOutput.newBuilder().setErrorData(chunk).build()
+                : TaskOutput.newBuilder().setData(chunk).build();
     }
 
     private boolean nextFrame() throws IOException {
         byte[] header = new byte[FRAME_HEADER_BYTES];
-        while (left == 0) {
+        while (frameRemaining == 0) {
             for (int i = 0; i < header.length; i++) {
-                if (!hasReceived()) {
+                if (!fillBuffer()) {
                     return false;
                 }
-                header[i] = received.get();
+                header[i] = buffer.get();
             }
-            error = header[0] == ERROR_OUTPUT;
-            left = ByteBuffer.wrap(header).getInt(4);
+            stderrFrame = header[0] == STDERR_STREAM;
+            frameRemaining = ByteBuffer.wrap(header).getInt(4);
         }
         return true;
     }
 
-    private boolean hasReceived() throws IOException {
-        while (!received.hasRemaining()) {
-            received.clear();
-            int count = channel.read(received);
-            received.flip();
+    private boolean fillBuffer() throws IOException {
+        while (!buffer.hasRemaining()) {
+            buffer.clear();
+            int count = channel.read(buffer);
+            buffer.flip();
             if (count < 0) {
                 return false;
             }
@@ -172,36 +172,36 @@ final class DockerExec implements RunningCommand {
      * Returns the exit code. The connection closes when the command exits, but the engine may record the exit slightly
      * later.
      */
-    private TaskOutput exit() throws ContainerRuntimeException, InterruptedException {
-        Inspected now = inspect();
-        for (int looks = 0; now.running() && looks < 100; looks++) {
+    private TaskOutput readExitCode() throws ContainerRuntimeException, InterruptedException {
+        ExecStatus status = inspect();
+        for (int polls = 0; status.running() && polls < 100; polls++) {
             Thread.sleep(20);
-            now = inspect();
+            status = inspect();
         }
-        if (now.running()) {
+        if (status.running()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "the command closed its output and goes on: its exit code is not known");
         }
         // Older engines report every start failure as not executable, even if the command was not found.
         return TaskOutput.newBuilder()
-                .setExitCode(refusal.isPresent() && now.exitCode() == FailedCommand.NOT_RUNNABLE
-                        ? FailedCommand.exitCode(refusal.get())
-                        : now.exitCode())
+                .setExitCode(startError.isPresent() && status.exitCode() == FailedCommand.NOT_EXECUTABLE
+                        ? FailedCommand.exitCode(startError.get())
+                        : status.exitCode())
                 .build();
     }
 
-    private record Inspected(boolean running, int exitCode) {}
+    private record ExecStatus(boolean running, int exitCode) {}
 
-    private Inspected inspect() throws ContainerRuntimeException, InterruptedException {
+    private ExecStatus inspect() throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("inspect exec", ASK_LIMIT, docker -> {
-                var found = docker.inspectExecCmd(id).exec();
-                return new Inspected(Boolean.TRUE.equals(found.isRunning()),
-                        Objects.requireNonNullElse(found.getExitCodeLong(), 0L).intValue());
+            return engine.call("inspect exec", REQUEST_TIMEOUT, docker -> {
+                var response = docker.inspectExecCmd(id).exec();
+                return new ExecStatus(Boolean.TRUE.equals(response.isRunning()),
+                        Objects.requireNonNullElse(response.getExitCodeLong(), 0L).intValue());
             });
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             // The container is gone, and the command with it.
-            return new Inspected(false, KILLED);
+            return new ExecStatus(false, SIGKILL_EXIT_CODE);
         }
     }
 
@@ -223,9 +223,9 @@ final class DockerExec implements RunningCommand {
 
     private void resize(TerminalSize size) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("resize exec", ASK_LIMIT,
+            engine.run("resize exec", REQUEST_TIMEOUT,
                     docker -> docker.resizeExecCmd(id).withSize(size.getRows(), size.getColumns()).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             log.debug("The terminal keeps its size: {}", e.reason());
         }
     }

@@ -28,7 +28,7 @@ public final class DockerFiles implements AutoCloseable {
     private final Optional<TaskFileMounts> directories;
     private final Optional<SecretEnvLauncher> launcher;
     /** Taken from the engine's latest description. */
-    private volatile RemappedRoot root = RemappedRoot.OURS;
+    private volatile RemappedRoot remappedRoot = RemappedRoot.IDENTITY;
 
     private DockerFiles(Optional<TaskFileMounts> directories, Optional<SecretEnvLauncher> launcher) {
         this.directories = directories;
@@ -41,17 +41,17 @@ public final class DockerFiles implements AutoCloseable {
      * @param tmpfs the mount point of the tmpfs, which is mounted on demand
      * @param launcherDirectory the directory in which the launcher executable is installed
      */
-    public static DockerFiles in(Path memory, Path programs) throws IOException {
-        return new DockerFiles(TaskFileMounts.mountedAt(memory), SecretEnvLauncher.in(programs));
+    public static DockerFiles in(Path tmpfs, Path launcherDirectory) throws IOException {
+        return new DockerFiles(TaskFileMounts.mountedAt(tmpfs), SecretEnvLauncher.in(launcherDirectory));
     }
 
     /** Marks the file features that this engine's containers cannot use as unsupported. */
-    SpecSupport limit(SpecSupport support, Info engine) {
-        Optional<RemappedRoot> said = directories.flatMap(_ -> RemappedRoot.of(engine));
-        if (said.isEmpty()) {
+    SpecSupport restrict(SpecSupport support, Info engine) {
+        Optional<RemappedRoot> engineRoot = directories.flatMap(_ -> RemappedRoot.of(engine));
+        if (engineRoot.isEmpty()) {
             return support.without("container.secrets", "container.configs");
         }
-        root = said.get();
+        remappedRoot = engineRoot.get();
         return launcher.isEmpty() ? support.without("container.secrets.env") : support;
     }
 
@@ -60,18 +60,18 @@ public final class DockerFiles implements AutoCloseable {
         if (files.isEmpty()) {
             return;
         }
-        TaskFileMounts memory = directories.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+        TaskFileMounts tmpfs = directories.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 files.getFirst() + ": this node can't give it to containers: its agent must be root on the engine's"
                         + " machine"));
         try {
-            memory.write(taskId, root.owning(ContainerFiles.of(files).entries()));
+            tmpfs.write(taskId, remappedRoot.remapOwners(ContainerFiles.of(files).entries()));
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(e);
+            throw storageFailure(e);
         }
     }
 
     /** True if a secret is exposed as an environment variable, which requires the image's entrypoint and command. */
-    static boolean haveVariables(ContainerRequest request) {
+    static boolean hasSecretVariables(ContainerRequest request) {
         return request.files().stream().anyMatch(file -> !file.env().isEmpty());
     }
 
@@ -80,21 +80,21 @@ public final class DockerFiles implements AutoCloseable {
      *
      * @param image the image's configuration; present if the request has secrets as environment variables
      */
-    UnaryOperator<CreateContainerCmd> addition(ContainerRequest request, Optional<ContainerConfig> image)
+    UnaryOperator<CreateContainerCmd> createCustomizer(ContainerRequest request, Optional<ContainerConfig> image)
             throws ContainerRuntimeException {
         if (request.files().isEmpty() || directories.isEmpty()) {
             return UnaryOperator.identity();
         }
         ContainerFiles files = ContainerFiles.of(request.files());
-        Path directory = directories.get().of(request.taskId());
+        Path directory = directories.get().directoryOf(request.taskId());
         if (image.isEmpty()) {
-            return create -> files.mount(create, directory);
+            return create -> files.addMounts(create, directory);
         }
-        SecretEnvLauncher program = launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+        SecretEnvLauncher envLauncher = launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 "secrets can't be variables on this node: there is no launcher for its processor"));
         List<String> command = SecretEnvLauncher.command(request.spec(), image.get());
-        Path installed = program.installed();
-        return create -> SecretEnvLauncher.wrap(files.mount(create, directory), installed, command, files.variables());
+        Path launcherPath = envLauncher.install();
+        return create -> SecretEnvLauncher.wrap(files.addMounts(create, directory), launcherPath, command, files.variables());
     }
 
     void delete(String taskId) throws ContainerRuntimeException {
@@ -102,23 +102,23 @@ public final class DockerFiles implements AutoCloseable {
             try {
                 directories.get().delete(taskId);
             } catch (IOException | UncheckedIOException e) {
-                throw trouble(e);
+                throw storageFailure(e);
             }
         }
     }
 
     /** Removes the files that a crash left behind for containers that no longer exist. */
-    void sweep(List<ExistingContainer> held) throws ContainerRuntimeException {
+    void sweep(List<ExistingContainer> existing) throws ContainerRuntimeException {
         if (directories.isPresent()) {
             try {
-                directories.get().sweep(held.stream().map(found -> found.container().taskId()).toList());
+                directories.get().sweep(existing.stream().map(container -> container.container().taskId()).toList());
             } catch (IOException | UncheckedIOException e) {
-                throw trouble(e);
+                throw storageFailure(e);
             }
         }
     }
 
-    private static ContainerRuntimeException trouble(Exception e) {
+    private static ContainerRuntimeException storageFailure(Exception e) {
         return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 "secrets and configs can't be kept in memory: " + e.getMessage(), e);
     }

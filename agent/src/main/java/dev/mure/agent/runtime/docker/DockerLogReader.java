@@ -6,7 +6,7 @@ import dev.mure.agent.runtime.LogTail;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
@@ -24,20 +24,20 @@ import java.util.Optional;
 final class DockerLogReader {
 
     /** Size at which a batch of lines is sent to the sink. */
-    private static final int PART_BYTES = 1 << 14;
+    private static final int BATCH_BYTES = 1 << 14;
     /** Number of trailing chunks that are searched first for a position. The window then grows by a constant factor. */
-    private static final long FIRST_WINDOW = 1_000;
-    private static final long WIDER = 32;
-    private static final long ALL = 1_000_000_000;
+    private static final long INITIAL_WINDOW = 1_000;
+    private static final long WINDOW_GROWTH = 32;
+    private static final long WHOLE_LOG = 1_000_000_000;
 
     private final EngineConnection engine;
-    private final String container;
+    private final String containerId;
     private final LogSink sink;
-    private boolean damaged;
+    private boolean corrupt;
 
-    DockerLogReader(EngineConnection engine, String container, LogSink sink) {
+    DockerLogReader(EngineConnection engine, String containerId, LogSink sink) {
         this.engine = engine;
-        this.container = container;
+        this.containerId = containerId;
         this.sink = sink;
     }
 
@@ -54,25 +54,25 @@ final class DockerLogReader {
         if (part.hasAfter()) {
             from = Optional.of(part.getAfter());
         } else if (range.hasTail()) {
-            from = beforeLast(range.getTail());
+            from = findTailStart(range.getTail());
         }
-        LogCursor old = readOn(from, since, false);
+        LogCursor existing = readFrom(from, since, false);
         if (!range.getFollow()) {
-            pass(old.rest());
+            accept(existing.flush());
         }
-        sink.take(old.caughtUp(now));
+        sink.accept(existing.caughtUp(now));
         if (range.getFollow()) {
-            pass(readOn(old.position(), Instant.EPOCH, true).rest());
+            accept(readFrom(existing.position(), Instant.EPOCH, true).flush());
         }
-        if (damaged) {
+        if (corrupt) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "the engine's file of this log is damaged, as after a power cut: lines may be missing");
         }
     }
 
-    private void pass(List<LogLine> lines) throws IOException, InterruptedException {
+    private void accept(List<LogLine> lines) throws IOException, InterruptedException {
         if (!lines.isEmpty()) {
-            sink.take(LogLines.newBuilder().addAllLines(lines).build());
+            sink.accept(LogLines.newBuilder().addAllLines(lines).build());
         }
     }
 
@@ -80,50 +80,50 @@ final class DockerLogReader {
      * Returns the position before the last lines. The engine's {@code tail} option is not enough, because it counts
      * each chunk of a long line.
      */
-    private Optional<LogPosition> beforeLast(int lines) throws ContainerRuntimeException, IOException, InterruptedException {
-        for (long window = Math.max(FIRST_WINDOW, Integer.toUnsignedLong(lines) + 1);; window *= WIDER) {
+    private Optional<LogPosition> findTailStart(int lines) throws ContainerRuntimeException, IOException, InterruptedException {
+        for (long window = Math.max(INITIAL_WINDOW, Integer.toUnsignedLong(lines) + 1);; window *= WINDOW_GROWTH) {
             LogTail tail = new LogTail(lines);
-            long seen = readOld(window, piece -> {
-                tail.next(piece);
+            long consumed = readExisting(window, chunk -> {
+                tail.next(chunk);
                 return Optional.empty();
             });
-            Optional<LogPosition> place = tail.place();
-            if (place.isPresent() || seen < window) {
-                return place;
+            Optional<LogPosition> tailStart = tail.startPosition();
+            if (tailStart.isPresent() || consumed < window) {
+                return tailStart;
             }
         }
     }
 
     /** Resumes from a position, which is searched from the end because a log may be long. */
-    private LogCursor readOn(Optional<LogPosition> from, Instant since, boolean follow)
+    private LogCursor readFrom(Optional<LogPosition> from, Instant since, boolean follow)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        for (long window = FIRST_WINDOW; from.isPresent() && window < ALL; window *= WIDER) {
+        for (long window = INITIAL_WINDOW; from.isPresent() && window < WHOLE_LOG; window *= WINDOW_GROWTH) {
             LogCursor cursor = LogCursor.at(from, since);
-            long seen = follow ? follow(window, cursor) : readOld(window, cursor::next);
-            boolean all = seen < window;
-            if (cursor.isThere() || (all && from.get().getNumber() == 0)) {
+            long consumed = follow ? follow(window, cursor) : readExisting(window, cursor::next);
+            boolean wholeLog = consumed < window;
+            if (cursor.hasReachedStart() || (wholeLog && from.get().getNumber() == 0)) {
                 return cursor;
             }
-            if (all) {
+            if (wholeLog) {
                 break;
             }
         }
         // There is no position, or the engine has rotated it away; then the whole remaining log is newer.
         LogCursor cursor = LogCursor.at(Optional.empty(), since);
-        long _ = follow ? follow(ALL, cursor) : readOld(ALL, cursor::next);
+        long _ = follow ? follow(WHOLE_LOG, cursor) : readExisting(WHOLE_LOG, cursor::next);
         return cursor;
     }
 
     /** Joins chunks into lines. */
     @FunctionalInterface
-    private interface Lines {
-        Optional<LogLine> next(LogLine piece);
+    private interface LineAssembler {
+        Optional<LogLine> next(LogLine chunk);
     }
 
     /** Follows the log until the container exits, or until the window has been read without finding the position. */
     private long follow(long window, LogCursor cursor) throws ContainerRuntimeException, IOException, InterruptedException {
-        long readable = damaged ? Math.min(window, behindDamage()) : window;
-        return stream(readable, "&follow=1", cursor::next, seen -> seen < readable || cursor.isThere());
+        long readable = corrupt ? Math.min(window, countAfterCorruption()) : window;
+        return stream(readable, "&follow=1", cursor::next, consumed -> consumed < readable || cursor.hasReachedStart());
     }
 
     /**
@@ -132,143 +132,143 @@ final class DockerLogReader {
      *
      * @return the number of chunks
      */
-    private long readOld(long window, Lines lines) throws ContainerRuntimeException, IOException, InterruptedException {
-        Newest newest = new Newest();
-        long _ = stream(1, "", newest::note, _ -> true);
-        long seen = stream(window, "", piece -> {
-            newest.pass(piece);
-            return lines.next(piece);
+    private long readExisting(long window, LineAssembler lines) throws ContainerRuntimeException, IOException, InterruptedException {
+        NewestChunk newest = new NewestChunk();
+        long _ = stream(1, "", newest::remember, _ -> true);
+        long consumed = stream(window, "", chunk -> {
+            newest.accept(chunk);
+            return lines.next(chunk);
         }, _ -> true);
-        if (newest.isPassed()) {
-            return seen;
+        if (newest.wasReached()) {
+            return consumed;
         }
-        damaged = true;
+        corrupt = true;
         // The engine counts the corrupt chunk as well.
-        return seen + 1 + stream(Math.min(window, behindDamage()), "", lines, _ -> true);
+        return consumed + 1 + stream(Math.min(window, countAfterCorruption()), "", lines, _ -> true);
     }
 
     /** Tracks the newest chunk, which a complete read of the existing log must reach. */
-    private static final class Newest {
+    private static final class NewestChunk {
 
         private Optional<LogLine> newest = Optional.empty();
 
-        Optional<LogLine> note(LogLine piece) {
-            newest = Optional.of(piece);
+        Optional<LogLine> remember(LogLine chunk) {
+            newest = Optional.of(chunk);
             return Optional.empty();
         }
 
-        void pass(LogLine piece) {
-            if (newest.filter(piece::equals).isPresent()) {
+        void accept(LogLine chunk) {
+            if (newest.filter(chunk::equals).isPresent()) {
                 newest = Optional.empty();
             }
         }
 
-        boolean isPassed() {
+        boolean wasReached() {
             return newest.isEmpty();
         }
     }
 
     /** Returns the number of chunks after the last corrupt entry, found by binary search. */
-    private long behindDamage() throws ContainerRuntimeException, IOException, InterruptedException {
-        long good = 1;
-        long bad = 2;
-        while (isReadable(bad)) {
-            good = bad;
-            bad *= 2;
+    private long countAfterCorruption() throws ContainerRuntimeException, IOException, InterruptedException {
+        long readable = 1;
+        long unreadable = 2;
+        while (isReadable(unreadable)) {
+            readable = unreadable;
+            unreadable *= 2;
         }
-        while (bad - good > 1) {
-            long middle = (good + bad) / 2;
+        while (unreadable - readable > 1) {
+            long middle = (readable + unreadable) / 2;
             if (isReadable(middle)) {
-                good = middle;
+                readable = middle;
             } else {
-                bad = middle;
+                unreadable = middle;
             }
         }
-        return good;
+        return readable;
     }
 
-    private boolean isReadable(long pieces) throws ContainerRuntimeException, IOException, InterruptedException {
-        return stream(pieces, "", _ -> Optional.empty(), _ -> true) == pieces;
+    private boolean isReadable(long chunks) throws ContainerRuntimeException, IOException, InterruptedException {
+        return stream(chunks, "", _ -> Optional.empty(), _ -> true) == chunks;
     }
 
     /** Decides whether to continue after a number of chunks. */
     @FunctionalInterface
-    private interface Timeout {
-        boolean lasts(long seen);
+    private interface ContinueCondition {
+        boolean shouldContinue(long consumed);
     }
 
     /**
      * @param sinkError the reason why the sink accepts no more lines
      */
-    private record Seen(long pieces, Optional<IOException> end) {}
+    private record StreamResult(long chunks, Optional<IOException> sinkError) {}
 
     /**
      * @param window the number of trailing chunks to request
      */
-    private long stream(long window, String options, Lines lines, Timeout timeout)
+    private long stream(long window, String options, LineAssembler lines, ContinueCondition condition)
             throws ContainerRuntimeException, IOException, InterruptedException {
-        String path = "/containers/" + container + "/logs?stdout=1&stderr=1&timestamps=1&details=1&tail="
-                + (window < ALL ? window : "all") + options;
+        String path = "/containers/" + containerId + "/logs?stdout=1&stderr=1&timestamps=1&details=1&tail="
+                + (window < WHOLE_LOG ? window : "all") + options;
         try {
-            Seen seen = engine.stream("logs " + container, Method.GET, path, response -> {
+            StreamResult consumed = engine.stream("logs " + containerId, Method.GET, path, response -> {
                 try {
-                    return new Seen(passOn(new LogChunkReader(response.getBody()), lines, timeout), Optional.empty());
-                } catch (SinkClosed e) {
-                    return new Seen(0, Optional.of(e.cause));
+                    return new StreamResult(forward(new LogChunkReader(response.getBody()), lines, condition), Optional.empty());
+                } catch (SinkClosedException e) {
+                    return new StreamResult(0, Optional.of(e.cause));
                 }
             });
-            if (seen.end.isPresent()) {
-                throw seen.end.get();
+            if (consumed.sinkError.isPresent()) {
+                throw consumed.sinkError.get();
             }
-            return seen.pieces;
-        } catch (Refused e) {
+            return consumed.chunks;
+        } catch (EngineApiException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, e.reason(), e);
         }
     }
 
-    private long passOn(LogChunkReader pieces, Lines lines, Timeout timeout) throws IOException, SinkClosed {
+    private long forward(LogChunkReader chunks, LineAssembler lines, ContinueCondition condition) throws IOException, SinkClosedException {
         LogLines.Builder part = LogLines.newBuilder();
         int bytes = 0;
-        long seen = 0;
-        for (Optional<LogLine> next = pieces.next(); next.isPresent(); next = pieces.next()) {
-            seen++;
+        long consumed = 0;
+        for (Optional<LogLine> next = chunks.next(); next.isPresent(); next = chunks.next()) {
+            consumed++;
             Optional<LogLine> line = lines.next(next.get());
             line.ifPresent(part::addLines);
-            bytes += line.map(whole -> whole.getText().size()).orElse(0);
-            if (bytes >= PART_BYTES || !pieces.hasMore()) {
+            bytes += line.map(completeLine -> completeLine.getText().size()).orElse(0);
+            if (bytes >= BATCH_BYTES || !chunks.hasMore()) {
                 send(part);
                 part.clear();
                 bytes = 0;
             }
-            if (!timeout.lasts(seen)) {
+            if (!condition.shouldContinue(consumed)) {
                 break;
             }
         }
         send(part);
-        return seen;
+        return consumed;
     }
 
-    private void send(LogLines.Builder part) throws SinkClosed {
+    private void send(LogLines.Builder part) throws SinkClosedException {
         if (part.getLinesCount() > 0) {
             try {
-                sink.take(part.build());
+                sink.accept(part.build());
             } catch (IOException e) {
-                throw new SinkClosed(e);
+                throw new SinkClosedException(e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new SinkClosed(new IOException("interrupted", e));
+                throw new SinkClosedException(new IOException("interrupted", e));
             }
         }
     }
 
     /** Distinguishes a failure of the sink from a failure of the engine. */
-    private static final class SinkClosed extends RuntimeException {
+    private static final class SinkClosedException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
         private final IOException cause;
 
-        SinkClosed(IOException cause) {
+        SinkClosedException(IOException cause) {
             super(cause);
             this.cause = cause;
         }

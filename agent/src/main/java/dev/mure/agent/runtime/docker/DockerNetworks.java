@@ -6,7 +6,7 @@ import com.github.dockerjava.api.model.Network;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.node.Mtu;
 import java.time.Duration;
 import java.util.HashMap;
@@ -18,14 +18,14 @@ import java.util.Optional;
 /** Manages the networks of an engine, which other nodes and users may share. */
 public final class DockerNetworks implements AutoCloseable {
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(10);
-    private static final Duration WORK_LIMIT = Duration.ofSeconds(30);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(30);
     /**
      * The API version from which the engine drops traffic from other nodes to a bridge, unless a gateway mode allows
      * it.
      */
-    private static final ApiVersion OPEN_BRIDGES = new ApiVersion(1, 48);
-    private static final String MODE = "com.docker.network.bridge.gateway_mode_ipv4";
+    private static final ApiVersion GATEWAY_MODE_SINCE = new ApiVersion(1, 48);
+    private static final String GATEWAY_MODE_OPTION = "com.docker.network.bridge.gateway_mode_ipv4";
     private static final int NOT_FOUND = 404;
 
     /**
@@ -34,7 +34,7 @@ public final class DockerNetworks implements AutoCloseable {
      * @param subnet empty if the network has none
      * @param open true if the engine admits traffic from other nodes
      */
-    public record Found(String id, String name, Map<String, String> labels, String subnet, String gateway,
+    public record NetworkInfo(String id, String name, Map<String, String> labels, String subnet, String gateway,
             boolean open) {}
 
     /**
@@ -43,7 +43,7 @@ public final class DockerNetworks implements AutoCloseable {
      * @param device the name of the bridge interface
      * @param ipRange the range from which containers without a fixed address are allocated one
      */
-    public record Wanted(String name, Map<String, String> labels, String device, String subnet, String given,
+    public record BridgeSpec(String name, Map<String, String> labels, String device, String subnet, String ipRange,
             String gateway, int mtu) {}
 
     private final String address;
@@ -63,15 +63,15 @@ public final class DockerNetworks implements AutoCloseable {
      * Returns a one-line reason why the engine's containers cannot join this host's networks; empty if they can, or if
      * the engine does not respond.
      */
-    public Optional<String> obstacle() throws InterruptedException {
+    public Optional<String> findProblem() throws InterruptedException {
         if (!address.startsWith("unix:")) {
             return Optional.of("its container engine may be on another machine");
         }
         try {
-            return EngineCapabilities.isRootless(engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec()))
+            return EngineCapabilities.isRootless(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec()))
                     ? Optional.of("its container engine does not run as root")
                     : Optional.empty();
-        } catch (Refused | ContainerRuntimeException e) {
+        } catch (EngineApiException | ContainerRuntimeException e) {
             return Optional.empty();
         }
     }
@@ -82,58 +82,58 @@ public final class DockerNetworks implements AutoCloseable {
      * @param label the label that marks the cluster's networks and holds their ids
      * @param onChange called on the watcher's thread
      */
-    public AttachedContainerWatcher containers(String label, Runnable changed) {
-        return new AttachedContainerWatcher(engine, label, changed);
+    public AttachedContainerWatcher newContainerWatcher(String label, Runnable onChange) {
+        return new AttachedContainerWatcher(engine, label, onChange);
     }
 
-    public List<Found> list() throws ContainerRuntimeException, InterruptedException {
+    public List<NetworkInfo> list() throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list networks", ASK_LIMIT, docker -> {
-                boolean closes = closesBridges(version(docker));
-                return docker.listNetworksCmd().exec().stream().map(network -> found(network, closes)).toList();
+            return engine.call("list networks", QUERY_TIMEOUT, docker -> {
+                boolean blocksByDefault = blocksRemoteTraffic(version(docker));
+                return docker.listNetworksCmd().exec().stream().map(network -> toNetworkInfo(network, blocksByDefault)).toList();
             });
-        } catch (Refused e) {
-            throw refused("networks can't be listed", e);
+        } catch (EngineApiException e) {
+            throw failure("networks can't be listed", e);
         }
     }
 
-    private static Found found(Network network, boolean closes) {
+    private static NetworkInfo toNetworkInfo(Network network, boolean blocksByDefault) {
         Optional<Network.Ipam.Config> range = Optional.ofNullable(network.getIpam())
                 .map(Network.Ipam::getConfig)
-                .flatMap(all -> all.stream().findFirst());
-        return new Found(network.getId(), network.getName(),
+                .flatMap(configs -> configs.stream().findFirst());
+        return new NetworkInfo(network.getId(), network.getName(),
                 Objects.requireNonNullElse(network.getLabels(), Map.of()),
                 range.map(Network.Ipam.Config::getSubnet).orElse(""),
                 range.map(Network.Ipam.Config::getGateway).orElse(""),
-                !closes || Objects.requireNonNullElse(network.getOptions(), Map.of()).containsKey(MODE));
+                !blocksByDefault || Objects.requireNonNullElse(network.getOptions(), Map.of()).containsKey(GATEWAY_MODE_OPTION));
     }
 
     /** Not cached, because an engine may be upgraded and restarted without any call failing. */
     private static Optional<ApiVersion> version(DockerClient docker) {
-        return ApiVersion.common(Objects.requireNonNullElse(docker.versionCmd().exec().getApiVersion(), ""));
+        return ApiVersion.negotiate(Objects.requireNonNullElse(docker.versionCmd().exec().getApiVersion(), ""));
     }
 
     /** True if the engine blocks traffic from other nodes by default, even to bridges that an older engine created. */
-    private static boolean closesBridges(Optional<ApiVersion> version) {
-        return version.filter(spoken -> spoken.has(OPEN_BRIDGES)).isPresent();
+    private static boolean blocksRemoteTraffic(Optional<ApiVersion> version) {
+        return version.filter(apiVersion -> apiVersion.isAtLeast(GATEWAY_MODE_SINCE)).isPresent();
     }
 
-    public void create(Wanted network) throws ContainerRuntimeException, InterruptedException {
+    public void create(BridgeSpec network) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("create network " + network.name(), WORK_LIMIT, docker -> {
+            engine.run("create network " + network.name(), OPERATION_TIMEOUT, docker -> {
                 CreateNetworkCmd create = docker.createNetworkCmd().withName(network.name())
                         .withCheckDuplicate(true)
                         .withDriver("bridge")
                         .withLabels(network.labels())
                         .withIpam(new Network.Ipam().withConfig(new Network.Ipam.Config()
                                 .withSubnet(network.subnet())
-                                .withIpRange(network.given())
+                                .withIpRange(network.ipRange())
                                 .withGateway(network.gateway())))
                         .withOptions(options(network, version(docker)));
                 return create.exec();
             });
-        } catch (Refused e) {
-            throw refused("the container engine does not make network " + network.name(), e);
+        } catch (EngineApiException e) {
+            throw failure("the container engine does not make network " + network.name(), e);
         }
     }
 
@@ -141,30 +141,30 @@ public final class DockerNetworks implements AutoCloseable {
      * Sets the gateway mode only where needed: an older engine rejects the unknown mode, and admits traffic from other
      * nodes without it.
      */
-    static Map<String, String> options(Wanted network, Optional<ApiVersion> version) {
+    static Map<String, String> options(BridgeSpec network, Optional<ApiVersion> version) {
         Map<String, String> options = new HashMap<>();
         options.put("com.docker.network.bridge.name", network.device());
         options.put(Mtu.OPTION, Integer.toString(network.mtu()));
-        if (closesBridges(version)) {
-            options.put(MODE, "nat-unprotected");
+        if (blocksRemoteTraffic(version)) {
+            options.put(GATEWAY_MODE_OPTION, "nat-unprotected");
         }
         return options;
     }
 
     /** Removes a network. A no-op if it is already gone; fails while containers are attached. */
-    public void remove(Found network) throws ContainerRuntimeException, InterruptedException {
+    public void remove(NetworkInfo network) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("remove network " + network.name(), WORK_LIMIT,
+            engine.run("remove network " + network.name(), OPERATION_TIMEOUT,
                     docker -> docker.removeNetworkCmd(network.id()).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() != NOT_FOUND) {
-                throw refused("the container engine does not remove network " + network.name(), e);
+                throw failure("the container engine does not remove network " + network.name(), e);
             }
         }
     }
 
-    private static ContainerRuntimeException refused(String what, Refused e) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, what + ": " + e.reason(), e);
+    private static ContainerRuntimeException failure(String message, EngineApiException e) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, message + ": " + e.reason(), e);
     }
 
     @Override

@@ -25,7 +25,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.docker.engine.ContainerStats;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.agent.runtime.docker.images.DockerImages;
 import dev.mure.agent.runtime.docker.images.ImageDigests;
@@ -70,12 +70,12 @@ public final class DockerRuntime implements ContainerRuntime {
 
     private static final Logger log = LoggerFactory.getLogger(DockerRuntime.class);
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
-    private static final Duration WORK_LIMIT = Duration.ofSeconds(60);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(60);
     /** Added to the grace period, to allow for the kill and the engine's own work. */
-    private static final Duration STOP_EXTRA = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT_MARGIN = Duration.ofSeconds(30);
     /** Bounds how long a restart goes unnoticed if its event is lost. */
-    private static final Duration RESTART_LOOK = Duration.ofMinutes(5);
+    private static final Duration RESTART_POLL_INTERVAL = Duration.ofMinutes(5);
     /**
      * A container that was signalled within this time before its exit is assumed to have been terminated by the signal.
      */
@@ -95,12 +95,12 @@ public final class DockerRuntime implements ContainerRuntime {
     private final HealthWatcher health;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
-    private final PortReadinessProbe firstListening;
-    private final AtomicBoolean swarmNoted = new AtomicBoolean();
+    private final PortReadinessProbe readinessProbe;
+    private final AtomicBoolean swarmWarningLogged = new AtomicBoolean();
     /**
      * Ids of the containers that this agent stopped. Their exit is reported without the delay of determining its cause.
      */
-    private final Set<String> stopped = ConcurrentHashMap.newKeySet();
+    private final Set<String> stoppedByAgent = ConcurrentHashMap.newKeySet();
 
     /** Creates a runtime without registry credentials and without support for secrets and configs. */
     DockerRuntime(String address) {
@@ -123,31 +123,31 @@ public final class DockerRuntime implements ContainerRuntime {
      */
     public DockerRuntime(String address, DockerLogins logins, DockerFiles files, Path pulled,
             Optional<Supplier<Path>> nodeSocket) throws IOException {
-        this(address, logins, files, PulledImages.open(pulled), nodeSocket, SharedPulls.Patience.USUAL);
+        this(address, logins, files, PulledImages.open(pulled), nodeSocket, SharedPulls.RetryPolicy.DEFAULT);
     }
 
     DockerRuntime(String address, DockerLogins logins, DockerFiles files, PulledImages pulled) {
-        this(address, logins, files, pulled, Optional.empty(), SharedPulls.Patience.USUAL);
+        this(address, logins, files, pulled, Optional.empty(), SharedPulls.RetryPolicy.DEFAULT);
     }
 
     /** Creates a runtime with custom registry timeouts, for tests. */
     DockerRuntime(String address, DockerLogins logins, DockerFiles files, PulledImages pulled,
-            SharedPulls.Patience timeout) {
-        this(address, logins, files, pulled, Optional.empty(), timeout);
+            SharedPulls.RetryPolicy pullTimeouts) {
+        this(address, logins, files, pulled, Optional.empty(), pullTimeouts);
     }
 
     private DockerRuntime(String address, DockerLogins logins, DockerFiles files, PulledImages pulled,
-            Optional<Supplier<Path>> nodeSocket, SharedPulls.Patience timeout) {
+            Optional<Supplier<Path>> nodeSocket, SharedPulls.RetryPolicy pullTimeouts) {
         this.address = address;
         this.nodeSocket = nodeSocket;
         this.files = files;
         this.pulled = pulled;
         this.engine = new EngineConnection(address);
-        this.firstListening = PortReadinessProbe.of(engine);
+        this.readinessProbe = PortReadinessProbe.of(engine);
         this.logins = logins;
         this.digests = new ImageDigests(engine);
         this.inspector = new ImageInspector(engine, digests, pulled);
-        this.containers = new EngineContainers(engine, logins, pulled, digests, files, timeout);
+        this.containers = new EngineContainers(engine, logins, pulled, digests, files, pullTimeouts);
         this.events = new ContainerEvents(engine);
         this.health = new HealthWatcher(engine, events,
                 container -> inspect(container).orElseThrow(() -> noSuchContainer(container)));
@@ -156,23 +156,23 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public RuntimeDescription describe() throws ContainerRuntimeException, InterruptedException {
         try {
-            Version version = engine.call("version", ASK_LIMIT, docker -> docker.versionCmd().exec());
-            if (EngineSocket.isOfANode(version)) {
+            Version version = engine.call("version", QUERY_TIMEOUT, docker -> docker.versionCmd().exec());
+            if (EngineSocket.isMure(version)) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, address
                         + " is Mure itself, not a container engine: name the engine's socket with --docker-host");
             }
-            Info info = engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec());
-            if (EngineCapabilities.hasOwnSwarm(info) && !swarmNoted.getAndSet(true)) {
+            Info info = engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec());
+            if (EngineCapabilities.isInDockerSwarm(info) && !swarmWarningLogged.getAndSet(true)) {
                 log.warn(
                         "The engine is in a swarm of Docker's too, whose services go on beside those of Mure."
                                 + " 'mure import' moves them over; then it can leave: docker --host {} swarm leave --force",
                         address);
             }
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
-                    files.limit(EngineCapabilities.of(info, engine.call("version", ASK_LIMIT, _ -> engine.version())), info),
-                    data(info), EngineCapabilities.isRootless(info), EngineCapabilities.resources(info),
+                    files.restrict(EngineCapabilities.of(info, engine.call("version", QUERY_TIMEOUT, _ -> engine.version())), info),
+                    dataDirectories(info), EngineCapabilities.isRootless(info), EngineCapabilities.resources(info),
                     EngineCapabilities.swarmNodeId(info), EngineCapabilities.labels(info));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
@@ -180,8 +180,8 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public void ping() throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("ping", ASK_LIMIT, docker -> docker.pingCmd().exec());
-        } catch (Refused e) {
+            engine.run("ping", QUERY_TIMEOUT, docker -> docker.pingCmd().exec());
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
@@ -190,7 +190,7 @@ public final class DockerRuntime implements ContainerRuntime {
      * Returns the engine's data directories that are visible here. An engine reached over TCP may be on another host,
      * and one at a socket may be outside the container in which the agent runs.
      */
-    private List<Path> data(Info info) {
+    private List<Path> dataDirectories(Info info) {
         return address.startsWith("unix:") ? EngineDataDirectories.directories(info) : List.of();
     }
 
@@ -200,8 +200,8 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public UsageSample measure(List<ContainerRef> running, Duration limit) throws InterruptedException {
-        return ContainerStats.read(engine, running, limit);
+    public UsageSample sampleUsage(List<ContainerRef> running, Duration timeout) throws InterruptedException {
+        return ContainerStats.read(engine, running, timeout);
     }
 
     @Override
@@ -210,31 +210,31 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
-        List<ExistingContainer> held = list(ContainerLabels.scope(scope));
-        files.sweep(held);
-        return held;
+    public List<ExistingContainer> listContainers(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
+        List<ExistingContainer> existing = list(ContainerLabels.forNode(scope));
+        files.sweep(existing);
+        return existing;
     }
 
     @Override
-    public List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException, InterruptedException {
-        return containers.ofOthers(own);
+    public List<NeighbourContainer> listNeighbours(NodeScope local) throws ContainerRuntimeException, InterruptedException {
+        return containers.listNeighbours(local);
     }
 
     @Override
-    public void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
-        containers.stopInItsTime(container.container().id());
+    public void removeNeighbour(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
+        containers.stopWithOwnGracePeriod(container.container().id());
         remove(container.container());
     }
 
     @Override
-    public List<String> volumes() throws ContainerRuntimeException, InterruptedException {
-        return new EngineVolumes(engine).named();
+    public List<String> listVolumes() throws ContainerRuntimeException, InterruptedException {
+        return new EngineVolumes(engine).listNamed();
     }
 
     @Override
     public Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException {
-        return list(ContainerLabels.task(scope, taskId)).stream().findFirst();
+        return list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
     }
 
     /** Checks the process's cgroup, whose name contains the container's id with every cgroup driver. */
@@ -248,63 +248,63 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> onRegistryProblem)
             throws ContainerRuntimeException, InterruptedException {
         files.write(request.taskId(), request.files());
         try {
-            return containers.make(scope, nodeSocket
-                    .map(socket -> request.with(EngineSocket.replaced(request.spec(), socket)))
-                    .orElse(request), registryTrouble);
-        } catch (Refused e) {
+            return containers.prepare(scope, nodeSocket
+                    .map(socket -> request.withSpec(EngineSocket.replaceMounts(request.spec(), socket)))
+                    .orElse(request), onRegistryProblem);
+        } catch (EngineApiException e) {
             if (e.status() == CONFLICT) {
                 // Created by an earlier call whose response was lost.
                 return find(scope, request.taskId()).orElseThrow(() -> EngineErrors.infrastructure(e));
             }
-            throw new ContainerRuntimeException(EngineErrors.ofCreate(e.status(), e.reason()), e.reason(), e);
+            throw new ContainerRuntimeException(EngineErrors.classifyCreate(e.status(), e.reason()), e.reason(), e);
         }
     }
 
     @Override
-    public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit)
+    public Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return digests.lookUp(RegistryAccess.to(ImageName.parse(image), login, logins), limit);
+        return digests.resolveDigest(RegistryAccess.of(ImageName.parse(image), login, logins), timeout);
     }
 
     @Override
-    public Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration limit)
+    public Optional<ImageDetails> describeImage(String image, Optional<StoredLogin> login, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return inspector.describe(RegistryAccess.to(ImageName.parse(image), login, logins), limit);
+        return inspector.describe(RegistryAccess.of(ImageName.parse(image), login, logins), timeout);
     }
 
     @Override
-    public Optional<ImageDetails> describeImageOf(ContainerRef container, Duration limit)
+    public Optional<ImageDetails> describeImageOf(ContainerRef container, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
-        return inspector.ofContainer(container.id(), limit);
+        return inspector.describeImageOf(container.id(), timeout);
     }
 
     @Override
-    public ExistingContainer start(ContainerRef container, List<TaskFile> own, NetworkAttachments attachments)
+    public ExistingContainer start(ContainerRef container, List<TaskFile> local, NetworkAttachments attachments)
             throws ContainerRuntimeException, InterruptedException {
-        files.write(container.taskId(), own);
+        files.write(container.taskId(), local);
         containers.start(container, attachments);
-        return inspect(container).map(now -> now.held(container))
+        return inspect(container).map(current -> current.toExistingContainer(container))
                 .orElseGet(() -> new ExistingContainer(container, new ContainerState.Absent()));
     }
 
     @Override
     public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
-            JsonObject end =
+            JsonObject result =
                     engine.stream("wait " + container.id(), Method.POST, "/containers/" + container.id() + "/wait",
                             response -> JsonParser
                                     .parseReader(new InputStreamReader(response.getBody(), StandardCharsets.UTF_8))
                                     .getAsJsonObject());
-            String cause = end.get("Error") instanceof JsonObject error && error.has("Message")
+            String cause = result.get("Error") instanceof JsonObject error && error.has("Message")
                     ? error.get("Message").getAsString()
                     : "";
-            ContainerState exited = new ContainerState.Exited(end.get("StatusCode").getAsInt(), cause);
-            return stopped.contains(container.id()) ? exited : explained(container, exited);
-        } catch (Refused e) {
+            ContainerState exited = new ContainerState.Exited(result.get("StatusCode").getAsInt(), cause);
+            return stoppedByAgent.contains(container.id()) ? exited : determineExitCause(container, exited);
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return new ContainerState.Absent();
             }
@@ -316,34 +316,34 @@ public final class DockerRuntime implements ContainerRuntime {
      * Determines the real cause of an exit: out of memory, {@code docker stop} or {@code docker restart}, or a shutdown
      * of the engine, which still serves existing connections while it stops its containers.
      */
-    private ContainerState explained(ContainerRef container, ContainerState exited)
+    private ContainerState determineExitCause(ContainerRef container, ContainerState exited)
             throws ContainerRuntimeException, InterruptedException {
-        engine.requireOpen();
-        Instant now = Instant.now();
-        ContainerState end = inspect(container).map(ContainerInspection::state)
+        engine.requireReachable();
+        Instant current = Instant.now();
+        ContainerState result = inspect(container).map(ContainerInspection::state)
                 .filter(state -> !(state instanceof ContainerState.Running))
                 .orElse(exited);
-        return end instanceof ContainerState.Exited
-                && events.tellOfSignal(container.id(), now.minus(SIGNAL_WINDOW), now)
+        return result instanceof ContainerState.Exited
+                && events.wasSignalled(container.id(), current.minus(SIGNAL_WINDOW), current)
                         ? new ContainerState.Lost("somebody else stopped its container")
-                        : end;
+                        : result;
     }
 
     @Override
-    public Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen)
+    public Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen)
             throws ContainerRuntimeException, InterruptedException {
-        return health.await(container, seen);
+        return health.await(container, lastSeen);
     }
 
     @Override
     public boolean awaitRestart(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        try (ContainerEvents.Subscription news = events.subscribe(container.id())) {
+        try (ContainerEvents.Subscription subscription = events.subscribe(container.id())) {
             while (true) {
-                Optional<ContainerInspection> now = look(container);
-                if (now.isEmpty() || now.get().isRunning()) {
-                    return now.isPresent();
+                Optional<ContainerInspection> current = inspectRaw(container);
+                if (current.isEmpty() || current.get().isRunning()) {
+                    return current.isPresent();
                 }
-                news.await(RESTART_LOOK);
+                subscription.await(RESTART_POLL_INTERVAL);
             }
         }
     }
@@ -353,7 +353,7 @@ public final class DockerRuntime implements ContainerRuntime {
     public Optional<OpenConnections> openConnections(ContainerRef container)
             throws ContainerRuntimeException, InterruptedException {
         return address.startsWith("unix:")
-                ? look(container).filter(found -> !found.isOnNodesNetwork())
+                ? inspectRaw(container).filter(found -> !found.usesHostNetwork())
                         .map(ContainerInspection::state)
                         .filter(ContainerState.Running.class::isInstance)
                         .map(running -> ((ContainerState.Running) running).pid())
@@ -363,12 +363,12 @@ public final class DockerRuntime implements ContainerRuntime {
 
     @Override
     public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
-        int seconds = ContainerCreateRequest.wholeSeconds(grace);
-        stopped.add(container.id());
+        int seconds = ContainerCreateRequest.ceilSeconds(grace);
+        stoppedByAgent.add(container.id());
         try {
-            engine.run("stop " + container.id(), Duration.ofSeconds(seconds).plus(STOP_EXTRA),
+            engine.run("stop " + container.id(), Duration.ofSeconds(seconds).plus(STOP_TIMEOUT_MARGIN),
                     docker -> docker.stopContainerCmd(container.id()).withTimeout(seconds).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() != NOT_MODIFIED && e.status() != NOT_FOUND) {
                 throw EngineErrors.infrastructure(e);
             }
@@ -378,15 +378,15 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         containers.remove(container.id());
-        stopped.remove(container.id());
+        stoppedByAgent.remove(container.id());
         files.delete(container.taskId());
     }
 
     @Override
     public void deleteVolume(String name) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("delete volume " + name, WORK_LIMIT, docker -> docker.removeVolumeCmd(name).exec());
-        } catch (Refused e) {
+            engine.run("delete volume " + name, OPERATION_TIMEOUT, docker -> docker.removeVolumeCmd(name).exec());
+        } catch (EngineApiException e) {
             if (e.status() != NOT_FOUND) {
                 throw EngineErrors.infrastructure(e);
             }
@@ -399,7 +399,7 @@ public final class DockerRuntime implements ContainerRuntime {
             return engine.stream("logs " + container.id(), Method.GET,
                     "/containers/" + container.id() + "/logs?stdout=1&stderr=1&tail=" + lines,
                     response -> LogFrameDecoder.lines(response.getBody()));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             throw e.status() == NOT_FOUND ? EngineErrors.noSuchContainer(e) : EngineErrors.infrastructure(e);
         }
     }
@@ -408,7 +408,7 @@ public final class DockerRuntime implements ContainerRuntime {
      * An engine may run in a virtual machine although its socket is local; the address may then belong to another host
      * in the LAN.
      */
-    private static boolean isOnThisMachine(InetAddress address) {
+    private static boolean isOnThisHost(InetAddress address) {
         return !(address instanceof Inet4Address) || LocalSubnets.of(address).isPresent();
     }
 
@@ -419,15 +419,15 @@ public final class DockerRuntime implements ContainerRuntime {
         if (!address.startsWith("unix:")) {
             return Optional.empty();
         }
-        Optional<ContainerInspection> found = look(container);
+        Optional<ContainerInspection> found = inspectRaw(container);
         try {
-            return containers.areOfRootlessEngine()
-                    ? found.flatMap(now -> now.ownPort(protocol, port))
+            return containers.isEngineRootless()
+                    ? found.flatMap(current -> current.loopbackEndpoint(protocol, port))
                     : found.flatMap(ContainerInspection::address)
                             .map(InetAddress::ofLiteral)
-                            .filter(DockerRuntime::isOnThisMachine)
-                            .map(own -> new InetSocketAddress(own, port));
-        } catch (Refused e) {
+                            .filter(DockerRuntime::isOnThisHost)
+                            .map(local -> new InetSocketAddress(local, port));
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
@@ -441,35 +441,35 @@ public final class DockerRuntime implements ContainerRuntime {
 
     private List<ExistingContainer> list(Map<String, String> labels) throws ContainerRuntimeException, InterruptedException {
         try {
-            List<Container> found = engine.call("list containers", ASK_LIMIT,
+            List<Container> found = engine.call("list containers", QUERY_TIMEOUT,
                     docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(labels).exec());
-            List<ExistingContainer> held = new ArrayList<>();
+            List<ExistingContainer> existing = new ArrayList<>();
             for (Container container : found) {
                 String taskId = container.getLabels().getOrDefault(ContainerLabels.TASK, "");
                 ContainerRef ref = new ContainerRef(taskId, container.getId());
-                inspect(ref).ifPresent(now -> held.add(now.held(ref)));
+                inspect(ref).ifPresent(current -> existing.add(current.toExistingContainer(ref)));
             }
-            return held;
-        } catch (Refused e) {
+            return existing;
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
 
     /** Inspects a container; empty if it is gone. */
     private Optional<ContainerInspection> inspect(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        Optional<ContainerInspection> found = look(container);
-        return found.isPresent() && endedWithEngine(found.get()) ? found.map(ContainerInspection::endedWithEngine) : found;
+        Optional<ContainerInspection> found = inspectRaw(container);
+        return found.isPresent() && exitedWithEngine(found.get()) ? found.map(ContainerInspection::asLostWithEngine) : found;
     }
 
     /** Inspects a container without checking whether it exited with the engine. */
-    private Optional<ContainerInspection> look(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+    private Optional<ContainerInspection> inspectRaw(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
-            InspectContainerResponse found = engine.call("inspect " + container.id(), ASK_LIMIT,
+            InspectContainerResponse found = engine.call("inspect " + container.id(), QUERY_TIMEOUT,
                     docker -> docker.inspectContainerCmd(container.id()).exec());
-            boolean here = address.startsWith("unix:");
-            return Optional.of(ContainerInspection.of(found, here && firstListening.isAwaited(found, Instant.now()),
-                    here && containers.areOfRootlessEngine()));
-        } catch (Refused e) {
+            boolean localEngine = address.startsWith("unix:");
+            return Optional.of(ContainerInspection.of(found, localEngine && readinessProbe.isAwaitingListen(found, Instant.now()),
+                    localEngine && containers.isEngineRootless()));
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
             }
@@ -477,9 +477,9 @@ public final class DockerRuntime implements ContainerRuntime {
         }
     }
 
-    private boolean endedWithEngine(ContainerInspection found) throws ContainerRuntimeException, InterruptedException {
-        return found.finishedAt().isPresent() && EngineInstance.of(engine, ASK_LIMIT)
-                .filter(run -> run.beganAfter(found.finishedAt().get(), Instant.now()))
+    private boolean exitedWithEngine(ContainerInspection found) throws ContainerRuntimeException, InterruptedException {
+        return found.finishedAt().isPresent() && EngineInstance.of(engine, QUERY_TIMEOUT)
+                .filter(instance -> instance.startedAfter(found.finishedAt().get(), Instant.now()))
                 .isPresent();
     }
 

@@ -6,7 +6,7 @@ import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.LogPart;
 import dev.mure.v1.TaskCommand;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.List;
 /** Reads container logs and executes commands through the engine. */
 record DockerTaskAccess(EngineConnection engine, String address) implements TaskAccess {
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
     @Override
     public void readLog(ContainerRef container, LogPart part, LogSink sink)
@@ -25,13 +25,13 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
     }
 
     @Override
-    public RunningCommand run(ContainerRef container, TaskCommand command)
+    public RunningCommand exec(ContainerRef container, TaskCommand command)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            List<String> words = InitialTerminalSize.words(engine, container.id(), command);
-            String id = engine.call("exec " + container.id(), ASK_LIMIT, docker -> {
+            List<String> commandLine = InitialTerminalSize.commandLine(engine, container.id(), command);
+            String execId = engine.call("exec " + container.id(), REQUEST_TIMEOUT, docker -> {
                 ExecCreateCmd create = docker.execCreateCmd(container.id())
-                        .withCmd(words.toArray(new String[0]))
+                        .withCmd(commandLine.toArray(new String[0]))
                         .withAttachStdin(command.getInput())
                         .withAttachStdout(true)
                         .withAttachStderr(true)
@@ -42,8 +42,8 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
                         .exec()
                         .getId();
             });
-            return DockerExec.start(engine, address, id, command);
-        } catch (Refused e) {
+            return DockerExec.start(engine, address, execId, command);
+        } catch (EngineApiException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, e.reason(), e);
         }
     }

@@ -24,41 +24,41 @@ final class EngineCapabilities {
      * Returns the spec fields that the engine supports; a flag that the engine omits counts as supported. Without CFS
      * quotas an engine rejects a container with a CPU limit, whereas it ignores an unsupported memory limit.
      */
-    static SpecSupport of(Info engine, Optional<ApiVersion> version) {
-        SpecSupport said = SpecSupport.honouring(ContainerCreateRequest.HONOURED);
+    static SpecSupport of(Info info, Optional<ApiVersion> version) {
+        SpecSupport base = SpecSupport.honouring(ContainerCreateRequest.SUPPORTED_FIELDS);
         List<String> unsupported =
-                Stream.concat(said.unsupported().stream(), EngineMounts.unsupported(version).stream()).toList();
+                Stream.concat(base.unsupported().stream(), EngineMounts.unsupported(version).stream()).toList();
         return new SpecSupport(
-                with(Boolean.FALSE.equals(engine.getCpuCfsQuota()), "resources.limits.nano_cpus", unsupported),
-                with(hasUnifiedGroups(engine), "resources.memory_swappiness",
-                        with(Boolean.FALSE.equals(engine.getMemoryLimit()), "resources.limits.memory_bytes",
-                                said.ignored())));
+                addIf(Boolean.FALSE.equals(info.getCpuCfsQuota()), "resources.limits.nano_cpus", unsupported),
+                addIf(usesCgroupV2(info), "resources.memory_swappiness",
+                        addIf(Boolean.FALSE.equals(info.getMemoryLimit()), "resources.limits.memory_bytes",
+                                base.ignored())));
     }
 
     /** cgroup v2 supports a swap limit, but not swappiness. */
-    private static boolean hasUnifiedGroups(Info engine) {
-        return "2".equals(engine.getCGroupVersion());
+    private static boolean usesCgroupV2(Info info) {
+        return "2".equals(info.getCGroupVersion());
     }
 
     /** True if the engine is rootless, in which case it has its own network and mount namespaces. */
-    static boolean isRootless(Info engine) {
-        return Objects.requireNonNullElse(engine.getSecurityOptions(), List.<String>of()).stream()
+    static boolean isRootless(Info info) {
+        return Objects.requireNonNullElse(info.getSecurityOptions(), List.<String>of()).stream()
                 .anyMatch(option -> option.contains("name=rootless"));
     }
 
     /** True if the engine is in a Docker Swarm, which starts containers that Mure does not track. */
-    static boolean hasOwnSwarm(Info engine) {
-        return engine.getSwarm() != null && engine.getSwarm().getLocalNodeState() != null
-                && engine.getSwarm().getLocalNodeState() != LocalNodeState.INACTIVE;
+    static boolean isInDockerSwarm(Info info) {
+        return info.getSwarm() != null && info.getSwarm().getLocalNodeState() != null
+                && info.getSwarm().getLocalNodeState() != LocalNodeState.INACTIVE;
     }
 
     /** Returns the engine's node id in a Docker Swarm; empty if it is in none. */
-    static String swarmNodeId(Info engine) {
-        return engine.getSwarm() == null ? "" : Objects.requireNonNullElse(engine.getSwarm().getNodeID(), "");
+    static String swarmNodeId(Info info) {
+        return info.getSwarm() == null ? "" : Objects.requireNonNullElse(info.getSwarm().getNodeID(), "");
     }
 
-    static List<Label> labels(Info engine) {
-        return Stream.of(Objects.requireNonNullElse(engine.getLabels(), new String[0]))
+    static List<Label> labels(Info info) {
+        return Stream.of(Objects.requireNonNullElse(info.getLabels(), new String[0]))
                 .map(label -> label.split("=", 2))
                 .map(pair -> Label.newBuilder().setKey(pair[0]).setValue(pair.length > 1 ? pair[1] : "").build())
                 .sorted(Comparator.comparing(Label::getKey))
@@ -66,21 +66,21 @@ final class EngineCapabilities {
     }
 
     /** Returns the engine's {@code node-generic-resources}, for which the Docker library has no accessor. */
-    static List<GenericResource> resources(Info engine) {
-        List<GenericResource> found = new ArrayList<>();
-        if (engine.getRawValues().get("GenericResources") instanceof List<?> all) {
-            for (Object one : all) {
-                if (one instanceof Map<?, ?> resource) {
+    static List<GenericResource> resources(Info info) {
+        List<GenericResource> declared = new ArrayList<>();
+        if (info.getRawValues().get("GenericResources") instanceof List<?> entries) {
+            for (Object entry : entries) {
+                if (entry instanceof Map<?, ?> resource) {
                     resource.values().stream().filter(Map.class::isInstance).map(Map.class::cast)
-                            .forEach(spec -> found.add(DeclaredResources.of(String.valueOf(spec.get("Kind")),
+                            .forEach(spec -> declared.add(DeclaredResources.of(String.valueOf(spec.get("Kind")),
                                     String.valueOf(spec.get("Value")))));
                 }
             }
         }
-        return found;
+        return declared;
     }
 
-    private static List<String> with(boolean lacking, String field, List<String> others) {
-        return lacking ? Stream.concat(others.stream(), Stream.of(field)).toList() : others;
+    private static List<String> addIf(boolean condition, String field, List<String> fields) {
+        return condition ? Stream.concat(fields.stream(), Stream.of(field)).toList() : fields;
     }
 }

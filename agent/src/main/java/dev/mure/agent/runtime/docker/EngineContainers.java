@@ -16,7 +16,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.agent.runtime.docker.images.ImageDigests;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
@@ -43,13 +43,13 @@ import java.util.function.UnaryOperator;
  */
 final class EngineContainers {
 
-    private static final Duration PULL_PROGRESS_LIMIT = Duration.ofMinutes(5);
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
-    private static final Duration WORK_LIMIT = Duration.ofSeconds(60);
+    private static final Duration PULL_PROGRESS_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(60);
     /** Timeout of a stop with the container's own grace period. If the container takes longer, the caller retries. */
-    private static final Duration LONGEST_GRACE = Duration.ofMinutes(10);
+    private static final Duration STOP_TIMEOUT = Duration.ofMinutes(10);
     /** Maximum number of concurrent creates and starts; more would only slow each other down. */
-    private static final int MAX_WORK = 8;
+    private static final int MAX_CONCURRENT_OPERATIONS = 8;
     /** Maximum number of pulls of one image for one container. */
     private static final int MAX_PULLS = 3;
 
@@ -62,23 +62,23 @@ final class EngineContainers {
     private final ImageDigests digests;
     private final SharedPulls pulls;
     private final DockerFiles files;
-    private final Semaphore work = new Semaphore(MAX_WORK, true);
-    private volatile LogRotation logLimit = LogRotation.UNKNOWN;
-    private volatile Rootless rootless = new Rootless(-1, false);
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT_OPERATIONS, true);
+    private volatile LogRotation logRotation = LogRotation.UNKNOWN;
+    private volatile RootlessCache rootlessCache = new RootlessCache(-1, false);
 
     /**
      * Caches whether the engine is rootless. Valid only until the next outage, after which another engine may have
      * replaced it.
      */
-    private record Rootless(int losses, boolean is) {}
+    private record RootlessCache(int outages, boolean isRootless) {}
 
     EngineContainers(EngineConnection engine, DockerLogins logins, PulledImages pulled, ImageDigests digests,
-            DockerFiles files, SharedPulls.Patience timeout) {
+            DockerFiles files, SharedPulls.RetryPolicy pullTimeouts) {
         this.engine = engine;
         this.logins = logins;
         this.pulled = pulled;
         this.digests = digests;
-        this.pulls = new SharedPulls(new ImagePuller(engine, PULL_PROGRESS_LIMIT)::pull, timeout);
+        this.pulls = new SharedPulls(new ImagePuller(engine, PULL_PROGRESS_TIMEOUT)::pull, pullTimeouts);
         this.files = files;
     }
 
@@ -87,62 +87,62 @@ final class EngineContainers {
      *
      * @param onRegistryProblem called with the reason while the image's registry is unavailable
      */
-    ExistingContainer make(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        requireKnown(request);
-        new EngineVolumes(engine).requireAsWanted(request);
-        ImageName named = ImageName.parse(request.spec().getImage());
+    ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> onRegistryProblem)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        requireSupportedMounts(request);
+        new EngineVolumes(engine).requireMatchingDrivers(request);
+        ImageName requested = ImageName.parse(request.spec().getImage());
         ImageName image =
-                exactly(request.imageDigest().map(named::pinnedTo).orElse(named), request.login(), registryTrouble);
+                resolveImage(request.imageDigest().map(requested::pinnedTo).orElse(requested), request.login(), onRegistryProblem);
         Optional<String> id = createUnlessImageIsMissing(image, scope, request);
         // An image prune may remove the image between the pull and the create.
-        for (int tries = 0; id.isEmpty() && tries < MAX_PULLS; tries++) {
-            pulls.pull(RegistryAccess.to(image, request.login(), logins), registryTrouble);
+        for (int attempts = 0; id.isEmpty() && attempts < MAX_PULLS; attempts++) {
+            pulls.pull(RegistryAccess.of(image, request.login(), logins), onRegistryProblem);
             image.digest().ifPresent(_ -> pulled.add(image, false));
             id = createUnlessImageIsMissing(image, scope, request);
         }
-        ContainerRef made = new ContainerRef(request.taskId(), id.orElseThrow(() -> noSuchImage(image)));
-        return new ExistingContainer(made, new ContainerState.Created(), new ContainerHealth.None(), image.digest(), List.of());
+        ContainerRef created = new ContainerRef(request.taskId(), id.orElseThrow(() -> noSuchImage(image)));
+        return new ExistingContainer(created, new ContainerState.Created(), new ContainerHealth.None(), image.digest(), List.of());
     }
 
     /** True if the engine is rootless, in which case its containers' addresses are meaningless on this host. */
-    boolean areOfRootlessEngine() throws Refused, ContainerRuntimeException, InterruptedException {
-        int losses = engine.losses();
-        if (rootless.losses != losses) {
-            rootless = new Rootless(losses,
-                    EngineCapabilities.isRootless(engine.call("info", ASK_LIMIT, docker -> docker.infoCmd().exec())));
+    boolean isEngineRootless() throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        int outages = engine.unreachableCount();
+        if (rootlessCache.outages != outages) {
+            rootlessCache = new RootlessCache(outages,
+                    EngineCapabilities.isRootless(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec())));
         }
-        return rootless.is;
+        return rootlessCache.isRootless;
     }
 
     /** Starts a container; a no-op if it is already running. */
     void start(ContainerRef container, NetworkAttachments attachments) throws ContainerRuntimeException, InterruptedException {
-        work.acquire();
+        permits.acquire();
         try {
-            ContainerNetworks.connectFurther(engine, container, attachments);
-            engine.run("start " + container.id(), WORK_LIMIT,
+            ContainerNetworks.connectAdditional(engine, container, attachments);
+            engine.run("start " + container.id(), OPERATION_TIMEOUT,
                     docker -> docker.startContainerCmd(container.id()).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() != NOT_MODIFIED) { // 304 means that it is already running.
                 throw startFailure(e);
             }
         } finally {
-            work.release();
+            permits.release();
         }
     }
 
     /** Returns the containers of other nodes of the cluster. */
-    List<NeighbourContainer> ofOthers(NodeScope own) throws ContainerRuntimeException, InterruptedException {
+    List<NeighbourContainer> listNeighbours(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list containers of others", ASK_LIMIT, docker -> docker.listContainersCmd()
+            return engine.call("list containers of others", QUERY_TIMEOUT, docker -> docker.listContainersCmd()
                     .withShowAll(true)
-                    .withLabelFilter(Map.of(ContainerLabels.CLUSTER, own.clusterId()))
+                    .withLabelFilter(Map.of(ContainerLabels.CLUSTER, scope.clusterId()))
                     .exec())
                     .stream()
                     .map(EngineContainers::neighbour)
-                    .filter(container -> !container.nodeId().equals(own.nodeId()))
+                    .filter(container -> !container.nodeId().equals(scope.nodeId()))
                     .toList();
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
@@ -158,15 +158,15 @@ final class EngineContainers {
                         .build(),
                 container.getMounts().stream()
                         .map(ContainerMount::getName)
-                        .filter(name -> name != null && !EngineVolumes.isNameless(name))
+                        .filter(name -> name != null && !EngineVolumes.isAnonymous(name))
                         .toList());
     }
 
     /** Stops a container with the grace period that it was created with. */
-    void stopInItsTime(String id) throws ContainerRuntimeException, InterruptedException {
+    void stopWithOwnGracePeriod(String id) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("stop " + id, LONGEST_GRACE, docker -> docker.stopContainerCmd(id).exec());
-        } catch (Refused e) {
+            engine.run("stop " + id, STOP_TIMEOUT, docker -> docker.stopContainerCmd(id).exec());
+        } catch (EngineApiException e) {
             if (e.status() != NOT_MODIFIED && e.status() != NOT_FOUND) {
                 throw EngineErrors.infrastructure(e);
             }
@@ -176,9 +176,9 @@ final class EngineContainers {
     /** Removes a container, if it exists, together with its anonymous volumes. */
     void remove(String id) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("remove " + id, WORK_LIMIT,
+            engine.run("remove " + id, OPERATION_TIMEOUT,
                     docker -> docker.removeContainerCmd(id).withForce(true).withRemoveVolumes(true).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() != NOT_FOUND) {
                 throw EngineErrors.infrastructure(e);
             }
@@ -186,17 +186,17 @@ final class EngineContainers {
     }
 
     private Optional<String> createUnlessImageIsMissing(ImageName image, NodeScope scope, ContainerRequest request)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        work.acquire();
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        permits.acquire();
         try {
             return Optional.of(create(image, scope, request));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (EngineErrors.isMissingImage(e.status(), e.reason())) {
                 return Optional.empty();
             }
             throw e;
         } finally {
-            work.release();
+            permits.release();
         }
     }
 
@@ -205,35 +205,35 @@ final class EngineContainers {
      * see {@link LogRotation}.
      */
     private String create(ImageName image, NodeScope scope, ContainerRequest request)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        LogRotation known = logLimit;
-        int losses = engine.losses();
-        if (known.losses() == losses) {
-            return create(image, scope, request, known.config());
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        LogRotation cached = logRotation;
+        int outages = engine.unreachableCount();
+        if (cached.outages() == outages) {
+            return create(image, scope, request, cached.config());
         }
-        String first = create(image, scope, request, Optional.empty());
-        LogRotation found = LogRotation.of(losses, engine.call("inspect " + first, ASK_LIMIT,
-                docker -> docker.inspectContainerCmd(first).exec().getHostConfig().getLogConfig()));
+        String firstId = create(image, scope, request, Optional.empty());
+        LogRotation detected = LogRotation.of(outages, engine.call("inspect " + firstId, QUERY_TIMEOUT,
+                docker -> docker.inspectContainerCmd(firstId).exec().getHostConfig().getLogConfig()));
         if (!request.task().hasLogDriver()) { // A container with its own log driver reveals nothing about the engine's default.
-            logLimit = found;
+            logRotation = detected;
         }
-        if (found.config().isEmpty()) {
-            return first;
+        if (detected.config().isEmpty()) {
+            return firstId;
         }
-        remove(first);
-        return create(image, scope, request, found.config());
+        remove(firstId);
+        return create(image, scope, request, detected.config());
     }
 
-    private String create(ImageName image, NodeScope scope, ContainerRequest request, Optional<LogConfig> log)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        Optional<ContainerConfig> config = DockerFiles.haveVariables(request)
-                ? engine.call("inspect image " + image.reference(), ASK_LIMIT,
+    private String create(ImageName image, NodeScope scope, ContainerRequest request, Optional<LogConfig> logConfig)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        Optional<ContainerConfig> config = DockerFiles.hasSecretVariables(request)
+                ? engine.call("inspect image " + image.reference(), QUERY_TIMEOUT,
                         docker -> Optional.ofNullable(docker.inspectImageCmd(image.reference()).exec().getConfig()))
                 : Optional.empty();
-        UnaryOperator<CreateContainerCmd> addition = files.addition(request, config);
-        boolean ofRootlessEngine = areOfRootlessEngine();
-        return engine.call("create " + request.name(), WORK_LIMIT, docker -> addition.apply(ContainerCreateRequest
-                .fill(docker.createContainerCmd(image.reference()), scope, request, log, ofRootlessEngine)).exec()
+        UnaryOperator<CreateContainerCmd> customizer = files.createCustomizer(request, config);
+        boolean rootlessEngine = isEngineRootless();
+        return engine.call("create " + request.name(), OPERATION_TIMEOUT, docker -> customizer.apply(ContainerCreateRequest
+                .populate(docker.createContainerCmd(image.reference()), scope, request, logConfig, rootlessEngine)).exec()
                 .getId());
     }
 
@@ -241,12 +241,12 @@ final class EngineContainers {
      * Rejects mount options that the engine does not support. The managers check this too, but the engine may have been
      * downgraded since it was last described.
      */
-    private void requireKnown(ContainerRequest request) throws Refused, ContainerRuntimeException, InterruptedException {
+    private void requireSupportedMounts(ContainerRequest request) throws EngineApiException, ContainerRuntimeException, InterruptedException {
         if (request.spec().getMountsCount() > 0) {
-            Optional<ApiVersion> version = engine.call("version", ASK_LIMIT, _ -> engine.version());
-            Optional<String> unknown = EngineMounts.firstUnsupported(version, request.spec());
-            if (unknown.isPresent()) {
-                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, unknown.get()
+            Optional<ApiVersion> version = engine.call("version", QUERY_TIMEOUT, _ -> engine.version());
+            Optional<String> unsupported = EngineMounts.firstUnsupported(version, request.spec());
+            if (unsupported.isPresent()) {
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, unsupported.get()
                         + " is not known to this container engine (API "
                         + version.map(ApiVersion::toString).orElse("unknown") + "): it would pass over it");
             }
@@ -257,27 +257,27 @@ final class EngineContainers {
      * Resolves a tag on this host, and pulls the image if necessary. Includes the registry digest if there is one, so
      * that the container matches the reported digest even if the tag moves.
      */
-    private ImageName exactly(ImageName image, Optional<StoredLogin> login, Consumer<String> registryTrouble)
-            throws Refused, ContainerRuntimeException, InterruptedException {
+    private ImageName resolveImage(ImageName image, Optional<StoredLogin> login, Consumer<String> onRegistryProblem)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         if (image.digest().isPresent()) {
             return image;
         }
-        Optional<ImageName> present = digests.presentForAll(image, pulled);
-        for (int tries = 0; present.isEmpty() && tries < MAX_PULLS; tries++) {
-            pulls.pull(RegistryAccess.to(image, login, logins), registryTrouble);
-            present = digests.present(image);
-            present.filter(found -> found.digest().isPresent()).ifPresent(found -> pulled.add(found, true));
+        Optional<ImageName> present = digests.findLocalPortable(image, pulled);
+        for (int attempts = 0; present.isEmpty() && attempts < MAX_PULLS; attempts++) {
+            pulls.pull(RegistryAccess.of(image, login, logins), onRegistryProblem);
+            present = digests.findLocal(image);
+            present.filter(detected -> detected.digest().isPresent()).ifPresent(detected -> pulled.add(detected, true));
         }
         return present.orElseThrow(() -> noSuchImage(image));
     }
 
-    private static ContainerRuntimeException startFailure(Refused e) {
+    private static ContainerRuntimeException startFailure(EngineApiException e) {
         if (EngineErrors.isMissingContainer(e.status(), e.reason())) {
             return EngineErrors.noSuchContainer(e);
         }
         return new ContainerRuntimeException(EngineErrors.isMissingNetwork(e.status(), e.reason())
                 ? ContainerRuntimeException.Kind.NO_SUCH_NETWORK
-                : EngineErrors.ofStart(e.status(), e.reason()), "starting container failed: " + e.reason(), e);
+                : EngineErrors.classifyStart(e.status(), e.reason()), "starting container failed: " + e.reason(), e);
     }
 
     private static ContainerRuntimeException noSuchImage(ImageName image) {

@@ -18,33 +18,33 @@ import java.util.regex.Pattern;
  */
 final class EngineDataDirectories {
 
-    private static final String CONTAINERDS_STORE = "io.containerd.snapshotter.v1";
+    private static final String CONTAINERD_SNAPSHOTTER = "io.containerd.snapshotter.v1";
     /** An engine that starts its own containerd writes this file next to containerd's socket. */
-    private static final String OWN_CONFIG = "containerd.toml";
-    private static final Path CONFIG = Path.of("/etc/containerd/config.toml");
-    private static final Pattern ROOT = Pattern.compile("(?m)^\\s*root\\s*=\\s*[\"']([^\"']+)[\"']");
+    private static final String MANAGED_CONFIG_NAME = "containerd.toml";
+    private static final Path SYSTEM_CONFIG = Path.of("/etc/containerd/config.toml");
+    private static final Pattern ROOT_SETTING = Pattern.compile("(?m)^\\s*root\\s*=\\s*[\"']([^\"']+)[\"']");
     private static final Path DEFAULT_ROOT = Path.of("/var/lib/containerd");
 
     private EngineDataDirectories() {}
 
     /** Returns the data directories that are visible to this process. */
-    static List<Path> directories(Info engine) {
+    static List<Path> directories(Info info) {
         List<Path> directories = new ArrayList<>();
-        Optional.ofNullable(engine.getDockerRootDir()).map(Path::of).ifPresent(directories::add);
-        if (Objects.requireNonNullElse(engine.getDriverStatuses(), List.<List<String>>of()).stream()
-                .anyMatch(status -> status.contains(CONTAINERDS_STORE))) {
-            directories.add(containerdsRoot(engine));
+        Optional.ofNullable(info.getDockerRootDir()).map(Path::of).ifPresent(directories::add);
+        if (Objects.requireNonNullElse(info.getDriverStatuses(), List.<List<String>>of()).stream()
+                .anyMatch(status -> status.contains(CONTAINERD_SNAPSHOTTER))) {
+            directories.add(containerdRoot(info));
         }
         return directories.stream().filter(Files::isDirectory).toList();
     }
 
-    private static Path containerdsRoot(Info engine) {
-        Path config = engine.getRawValues().get("Containerd") instanceof Map<?, ?> containerd
+    private static Path containerdRoot(Info info) {
+        Path config = info.getRawValues().get("Containerd") instanceof Map<?, ?> containerd
                 && containerd.get("Address") instanceof String address
-                        ? Path.of(address).resolveSibling(OWN_CONFIG)
-                        : CONFIG;
+                        ? Path.of(address).resolveSibling(MANAGED_CONFIG_NAME)
+                        : SYSTEM_CONFIG;
         try {
-            Matcher root = ROOT.matcher(Files.readString(Files.exists(config) ? config : CONFIG));
+            Matcher root = ROOT_SETTING.matcher(Files.readString(Files.exists(config) ? config : SYSTEM_CONFIG));
             return root.find() ? Path.of(root.group(1)) : DEFAULT_ROOT;
         } catch (IOException e) {
             return DEFAULT_ROOT; // Without a configuration file, the defaults apply.

@@ -18,37 +18,37 @@ import java.util.Optional;
  * @param incompleteCheckStart the start of the last check, if the container is unhealthy and that check did not exit by
  *     itself
  */
-record EngineHealthStatus(ContainerHealth said, Optional<Instant> unfinished) {
+record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incompleteCheckStart) {
 
     /** The engine's default for a check that sets no retries. */
     private static final int DEFAULT_RETRIES = 3;
     private static final int NO_EXIT_CODE = -1;
     /** The exit code of every process left in a container when its main process exits. */
-    private static final long KILLED = 137;
+    private static final long SIGKILL_EXIT_CODE = 137;
     /** The engine's output for a check that started after the container had exited. */
-    private static final String NOT_RUN = "cannot exec in a stopped";
+    private static final String NOT_RUN_MESSAGE = "cannot exec in a stopped";
 
     /** The status of a container without a health check that is not listening on a port yet. */
-    static final EngineHealthStatus BEGINNING = new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty());
+    static final EngineHealthStatus AWAITING_LISTEN = new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty());
 
     /**
      * Interprets an inspect response. The engine also reports {@code unhealthy} when it has stopped checking a paused
      * or exited container, so that status counts only if the failing streak has reached the retries.
      */
-    static EngineHealthStatus of(InspectContainerResponse answer) {
-        HealthState health = answer.getState().getHealth();
+    static EngineHealthStatus of(InspectContainerResponse response) {
+        HealthState health = response.getState().getHealth();
         return switch (health == null ? "" : Objects.requireNonNullElse(health.getStatus(), "")) {
-            case "starting" -> certain(new ContainerHealth.Starting());
-            case "healthy" -> certain(new ContainerHealth.Healthy());
-            case "unhealthy" -> Objects.requireNonNullElse(health.getFailingStreak(), 0) >= retries(answer)
-                    ? new EngineHealthStatus(new ContainerHealth.Unhealthy(lastOutput(health)), unfinished(health))
-                    : certain(new ContainerHealth.Starting());
-            default -> certain(new ContainerHealth.None());
+            case "starting" -> conclusive(new ContainerHealth.Starting());
+            case "healthy" -> conclusive(new ContainerHealth.Healthy());
+            case "unhealthy" -> Objects.requireNonNullElse(health.getFailingStreak(), 0) >= retries(response)
+                    ? new EngineHealthStatus(new ContainerHealth.Unhealthy(lastOutput(health)), incompleteCheckStart(health))
+                    : conclusive(new ContainerHealth.Starting());
+            default -> conclusive(new ContainerHealth.None());
         };
     }
 
-    boolean isBad() {
-        return said instanceof ContainerHealth.Unhealthy;
+    boolean isUnhealthy() {
+        return reported instanceof ContainerHealth.Unhealthy;
     }
 
     /**
@@ -56,23 +56,23 @@ record EngineHealthStatus(ContainerHealth said, Optional<Instant> unfinished) {
      *
      * @param responsiveAt a time at which the engine was known to be able to run checks
      */
-    boolean isCertain(Instant able) {
-        return unfinished.filter(began -> !began.isAfter(able)).isEmpty();
+    boolean isConclusive(Instant responsiveAt) {
+        return incompleteCheckStart.filter(start -> !start.isAfter(responsiveAt)).isEmpty();
     }
 
-    private static EngineHealthStatus certain(ContainerHealth health) {
+    private static EngineHealthStatus conclusive(ContainerHealth health) {
         return new EngineHealthStatus(health, Optional.empty());
     }
 
-    private static int retries(InspectContainerResponse answer) {
-        return Optional.ofNullable(answer.getConfig().getHealthcheck()).map(HealthCheck::getRetries)
+    private static int retries(InspectContainerResponse response) {
+        return Optional.ofNullable(response.getConfig().getHealthcheck()).map(HealthCheck::getRetries)
                 .filter(retries -> retries > 0)
                 .orElse(DEFAULT_RETRIES);
     }
 
-    private static Optional<Instant> unfinished(HealthState health) {
+    private static Optional<Instant> incompleteCheckStart(HealthState health) {
         return log(health).stream().reduce((_, later) -> later)
-                .filter(EngineHealthStatus::cameToNoEnd)
+                .filter(EngineHealthStatus::isIncomplete)
                 .map(HealthStateLog::getStart)
                 .map(Instant::parse);
     }
@@ -83,17 +83,17 @@ record EngineHealthStatus(ContainerHealth said, Optional<Instant> unfinished) {
      */
     private static String lastOutput(HealthState health) {
         return log(health).reversed().stream()
-                .filter(check -> !(wasCut(check) && (output(check).isBlank() || output(check).contains(NOT_RUN))))
+                .filter(check -> !(wasAborted(check) && (output(check).isBlank() || output(check).contains(NOT_RUN_MESSAGE))))
                 .map(EngineHealthStatus::output)
                 .findFirst()
                 .orElse("");
     }
 
-    private static boolean wasCut(HealthStateLog check) {
-        return cameToNoEnd(check) || exitCode(check) == KILLED;
+    private static boolean wasAborted(HealthStateLog check) {
+        return isIncomplete(check) || exitCode(check) == SIGKILL_EXIT_CODE;
     }
 
-    private static boolean cameToNoEnd(HealthStateLog check) {
+    private static boolean isIncomplete(HealthStateLog check) {
         return exitCode(check) == NO_EXIT_CODE;
     }
 

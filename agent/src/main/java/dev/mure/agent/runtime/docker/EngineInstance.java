@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param startedAt the engine's start time, by its own clock
  */
-record EngineInstance(Instant since) {
+record EngineInstance(Instant startedAt) {
 
     private static final Logger log = LoggerFactory.getLogger(EngineInstance.class);
 
@@ -28,16 +28,16 @@ record EngineInstance(Instant since) {
      * Returns the current run; empty for an engine without the default network, or behind a proxy that forbids listing
      * networks.
      */
-    static Optional<EngineInstance> of(EngineConnection engine, Duration limit)
+    static Optional<EngineInstance> of(EngineConnection engine, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list networks", limit,
+            return engine.call("list networks", timeout,
                     docker -> docker.listNetworksCmd().withNameFilter(DEFAULT_NETWORK).exec().stream()
                             .filter(network -> DEFAULT_NETWORK.equals(network.getName()))
                             .map(Network::getCreated)
                             .findFirst()
                             .map(created -> new EngineInstance(created.toInstant())));
-        } catch (EngineConnection.Refused e) {
+        } catch (EngineConnection.EngineApiException e) {
             log.debug("When the engine was started is unknown", e);
             return Optional.empty();
         }
@@ -50,7 +50,7 @@ record EngineInstance(Instant since) {
      *
      * @param now the current time; a start after it only means that the clock was set back
      */
-    boolean beganAfter(Instant end, Instant now) {
-        return end.isBefore(since) && !since.isAfter(now);
+    boolean startedAfter(Instant exitTime, Instant now) {
+        return exitTime.isBefore(startedAt) && !startedAt.isAfter(now);
     }
 }

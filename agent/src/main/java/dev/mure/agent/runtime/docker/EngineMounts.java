@@ -28,7 +28,7 @@ final class EngineMounts {
      * The minimum API version of options that older engines silently ignore. For example, they mount the whole volume
      * instead of a subpath.
      */
-    private static final Map<String, ApiVersion> SINCE = new TreeMap<>(Map.of(
+    private static final Map<String, ApiVersion> MIN_API_VERSIONS = new TreeMap<>(Map.of(
             "container.mounts.bind_options.create_mountpoint", new ApiVersion(1, 42),
             "container.mounts.bind_options.read_only_non_recursive", new ApiVersion(1, 44),
             "container.mounts.bind_options.read_only_force_recursive", new ApiVersion(1, 44),
@@ -37,19 +37,19 @@ final class EngineMounts {
     private EngineMounts() {}
 
     /** Returns the mount options that an engine does not support. */
-    static List<String> unsupported(Optional<ApiVersion> engine) {
-        return SINCE.entrySet()
+    static List<String> unsupported(Optional<ApiVersion> apiVersion) {
+        return MIN_API_VERSIONS.entrySet()
                 .stream()
-                .filter(field -> engine.filter(version -> version.has(field.getValue())).isEmpty())
+                .filter(field -> apiVersion.filter(version -> version.isAtLeast(field.getValue())).isEmpty())
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     /** Returns the first unsupported mount option that a container uses. */
-    static Optional<String> firstUnsupported(Optional<ApiVersion> engine, ContainerSpec spec) {
-        var asked = NewFields.in(spec).names();
-        return unsupported(engine).stream()
-                .filter(field -> asked.contains(field.substring("container.".length())))
+    static Optional<String> firstUnsupported(Optional<ApiVersion> apiVersion, ContainerSpec spec) {
+        var usedFields = NewFields.of(spec).names();
+        return unsupported(apiVersion).stream()
+                .filter(field -> usedFields.contains(field.substring("container.".length())))
                 .findFirst();
     }
 
@@ -58,15 +58,15 @@ final class EngineMounts {
     }
 
     private static com.github.dockerjava.api.model.Mount of(Mount mount) {
-        var said = new com.github.dockerjava.api.model.Mount().withTarget(mount.getTarget())
+        var result = new com.github.dockerjava.api.model.Mount().withTarget(mount.getTarget())
                 .withReadOnly(mount.getReadOnly());
         if (!mount.getSource().isEmpty()) {
-            said.withSource(mount.getSource());
+            result.withSource(mount.getSource());
         }
         return switch (mount.getType()) {
-            case BIND -> said.withType(MountType.BIND).withBindOptions(bind(mount.getBindOptions()));
-            case TMPFS -> said.withType(MountType.TMPFS).withTmpfsOptions(tmpfs(mount.getTmpfsOptions()));
-            case VOLUME, TYPE_UNSPECIFIED, UNRECOGNIZED -> said.withType(MountType.VOLUME)
+            case BIND -> result.withType(MountType.BIND).withBindOptions(bind(mount.getBindOptions()));
+            case TMPFS -> result.withType(MountType.TMPFS).withTmpfsOptions(tmpfs(mount.getTmpfsOptions()));
+            case VOLUME, TYPE_UNSPECIFIED, UNRECOGNIZED -> result.withType(MountType.VOLUME)
                     .withVolumeOptions(volume(mount.getVolumeOptions()));
         };
     }
@@ -75,39 +75,39 @@ final class EngineMounts {
      * Adds bind options that the Docker library lacks. The library's own raw values are read-only and come only from
      * engine responses.
      */
-    private static final class BindWords extends com.github.dockerjava.api.model.BindOptions {
+    private static final class ExtendedBindOptions extends com.github.dockerjava.api.model.BindOptions {
 
         private static final long serialVersionUID = 1L;
 
-        private final transient Map<String, Object> more = new LinkedHashMap<>();
+        private final transient Map<String, Object> extraFields = new LinkedHashMap<>();
 
         @Override
         public Map<String, Object> getRawValues() {
-            return more;
+            return extraFields;
         }
     }
 
     /** Adds volume options that the Docker library lacks. */
-    private static final class VolumeWords extends com.github.dockerjava.api.model.VolumeOptions {
+    private static final class ExtendedVolumeOptions extends com.github.dockerjava.api.model.VolumeOptions {
 
         private static final long serialVersionUID = 1L;
 
-        private final transient Map<String, Object> more = new LinkedHashMap<>();
+        private final transient Map<String, Object> extraFields = new LinkedHashMap<>();
 
         @Override
         public Map<String, Object> getRawValues() {
-            return more;
+            return extraFields;
         }
     }
 
     private static com.github.dockerjava.api.model.BindOptions bind(BindOptions options) {
-        BindWords said = new BindWords();
-        propagation(options.getPropagation()).ifPresent(said::withPropagation);
-        sayIf(options.getNonRecursive(), "NonRecursive", said.more);
-        sayIf(options.getCreateMountpoint(), "CreateMountpoint", said.more);
-        sayIf(options.getReadOnlyNonRecursive(), "ReadOnlyNonRecursive", said.more);
-        sayIf(options.getReadOnlyForceRecursive(), "ReadOnlyForceRecursive", said.more);
-        return said;
+        ExtendedBindOptions result = new ExtendedBindOptions();
+        propagation(options.getPropagation()).ifPresent(result::withPropagation);
+        putIfSet(options.getNonRecursive(), "NonRecursive", result.extraFields);
+        putIfSet(options.getCreateMountpoint(), "CreateMountpoint", result.extraFields);
+        putIfSet(options.getReadOnlyNonRecursive(), "ReadOnlyNonRecursive", result.extraFields);
+        putIfSet(options.getReadOnlyForceRecursive(), "ReadOnlyForceRecursive", result.extraFields);
+        return result;
     }
 
     private static Optional<BindPropagation> propagation(BindOptions.Propagation propagation) {
@@ -123,33 +123,33 @@ final class EngineMounts {
     }
 
     private static com.github.dockerjava.api.model.VolumeOptions volume(VolumeOptions options) {
-        VolumeWords said = new VolumeWords();
-        said.withNoCopy(options.getNoCopy()).withLabels(map(options.getLabelsList()));
+        ExtendedVolumeOptions result = new ExtendedVolumeOptions();
+        result.withNoCopy(options.getNoCopy()).withLabels(toMap(options.getLabelsList()));
         if (!options.getSubpath().isEmpty()) {
-            said.more.put("Subpath", options.getSubpath());
+            result.extraFields.put("Subpath", options.getSubpath());
         }
         VolumeDriver driver = options.getDriverConfig();
         return driver.equals(VolumeDriver.getDefaultInstance())
-                ? said
-                : said.withDriverConfig(
-                        new Driver().withName(driver.getName()).withOptions(map(driver.getOptionsList())));
+                ? result
+                : result.withDriverConfig(
+                        new Driver().withName(driver.getName()).withOptions(toMap(driver.getOptionsList())));
     }
 
     private static com.github.dockerjava.api.model.TmpfsOptions tmpfs(TmpfsOptions options) {
-        var said = new com.github.dockerjava.api.model.TmpfsOptions();
+        var result = new com.github.dockerjava.api.model.TmpfsOptions();
         if (options.getSizeBytes() > 0) {
-            said.withSizeBytes(options.getSizeBytes());
+            result.withSizeBytes(options.getSizeBytes());
         }
-        return options.getMode() == 0 ? said : said.withMode(options.getMode());
+        return options.getMode() == 0 ? result : result.withMode(options.getMode());
     }
 
-    private static void sayIf(boolean said, String name, Map<String, Object> raw) {
-        if (said) {
+    private static void putIfSet(boolean result, String name, Map<String, Object> raw) {
+        if (result) {
             raw.put(name, true);
         }
     }
 
-    private static Map<String, String> map(List<Label> labels) {
+    private static Map<String, String> toMap(List<Label> labels) {
         Map<String, String> map = new LinkedHashMap<>();
         labels.forEach(label -> map.put(label.getKey(), label.getValue()));
         return map;

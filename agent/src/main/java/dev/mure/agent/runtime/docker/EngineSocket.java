@@ -13,34 +13,34 @@ public final class EngineSocket {
     /**
      * The name that a node's Docker socket reports in {@code /version}. Such a socket must not be used as the engine.
      */
-    public static final String OF_A_NODE = "Mure";
+    public static final String MURE_COMPONENT = "Mure";
 
-    private static final Set<String> USUAL = Set.of("/var/run/docker.sock", "/run/docker.sock");
+    private static final Set<String> STANDARD_PATHS = Set.of("/var/run/docker.sock", "/run/docker.sock");
 
     private EngineSocket() {}
 
     /** True if a bind mount's source is a standard path of the engine's socket. */
-    public static boolean isMeant(String source) {
-        return USUAL.contains(source);
+    public static boolean isStandardPath(String source) {
+        return STANDARD_PATHS.contains(source);
     }
 
     /** True if the version response comes from a Mure manager or agent. */
-    static boolean isOfANode(Version version) {
-        return (version.getPlatform() != null && OF_A_NODE.equals(version.getPlatform().getName()))
+    static boolean isMure(Version version) {
+        return (version.getPlatform() != null && MURE_COMPONENT.equals(version.getPlatform().getName()))
                 || (version.getComponents() != null
-                        && version.getComponents().stream().anyMatch(part -> OF_A_NODE.equals(part.getName())));
+                        && version.getComponents().stream().anyMatch(component -> MURE_COMPONENT.equals(component.getName())));
     }
 
     /**
      * @param nodeSocket the socket to mount instead of the engine's
      */
-    static ContainerSpec replaced(ContainerSpec spec, Supplier<Path> node) {
-        ContainerSpec.Builder changed = spec.toBuilder();
-        for (Mount.Builder mount : changed.getMountsBuilderList()) {
-            if (mount.getType() == Mount.Type.BIND && isMeant(mount.getSource())) {
-                mount.setSource(node.get().toString());
+    static ContainerSpec replaceMounts(ContainerSpec spec, Supplier<Path> nodeSocket) {
+        ContainerSpec.Builder builder = spec.toBuilder();
+        for (Mount.Builder mount : builder.getMountsBuilderList()) {
+            if (mount.getType() == Mount.Type.BIND && isStandardPath(mount.getSource())) {
+                mount.setSource(nodeSocket.get().toString());
             }
         }
-        return changed.build();
+        return builder.build();
     }
 }

@@ -4,7 +4,7 @@ import com.github.dockerjava.api.command.InspectVolumeResponse;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.v1.Mount;
 import dev.mure.v1.VolumeDriver;
@@ -20,16 +20,16 @@ import java.util.stream.Collectors;
 /** Lists and validates an engine's volumes. */
 record EngineVolumes(EngineConnection engine) {
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     /** Maximum number of volumes that are reported to a manager. */
-    private static final int MOST = 10_000;
+    private static final int MAX_VOLUMES = 10_000;
     private static final int NOT_FOUND = 404;
-    private static final String LATEST = ":latest";
-    private static final Pattern NAMELESS = Pattern.compile("[0-9a-f]{64}");
+    private static final String LATEST_TAG = ":latest";
+    private static final Pattern ANONYMOUS_NAME = Pattern.compile("[0-9a-f]{64}");
 
     /** True if the engine generated the name. */
-    static boolean isNameless(String name) {
-        return NAMELESS.matcher(name).matches();
+    static boolean isAnonymous(String name) {
+        return ANONYMOUS_NAME.matcher(name).matches();
     }
 
     /**
@@ -37,16 +37,16 @@ record EngineVolumes(EngineConnection engine) {
      * ignore the difference. Accepts any existing volume if the task specifies no driver, or if the task's revision has
      * already used the volume on this host, as it may have under an older agent.
      */
-    void requireAsWanted(ContainerRequest request) throws ContainerRuntimeException, InterruptedException {
+    void requireMatchingDrivers(ContainerRequest request) throws ContainerRuntimeException, InterruptedException {
         for (Mount mount : request.spec().getMountsList()) {
-            VolumeDriver wanted = mount.getVolumeOptions().getDriverConfig();
+            VolumeDriver desired = mount.getVolumeOptions().getDriverConfig();
             if (mount.getType() != Mount.Type.VOLUME || mount.getSource().isEmpty()
-                    || wanted.equals(VolumeDriver.getDefaultInstance())) {
+                    || desired.equals(VolumeDriver.getDefaultInstance())) {
                 continue;
             }
-            Optional<InspectVolumeResponse> there = find(mount.getSource());
-            if (there.isPresent()) {
-                Optional<String> difference = difference(wanted, there.get());
+            Optional<InspectVolumeResponse> existing = find(mount.getSource());
+            if (existing.isPresent()) {
+                Optional<String> difference = difference(desired, existing.get());
                 if (difference.isPresent() && !wasUsedBy(request, mount.getSource())) {
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "volume " + mount.getSource()
                             + " is there with " + difference.get() + ": give the new one another name");
@@ -56,35 +56,35 @@ record EngineVolumes(EngineConnection engine) {
     }
 
     /** Describes the mismatch, for example {@code device=/a, not device=/b}; empty if there is none. */
-    static Optional<String> difference(VolumeDriver wanted, InspectVolumeResponse there) {
-        String driver = Objects.requireNonNullElse(there.getDriver(), "");
-        if (!wanted.getName().isEmpty() && !plain(wanted.getName()).equals(plain(driver))) {
-            return Optional.of("driver " + driver + ", not " + wanted.getName());
+    static Optional<String> difference(VolumeDriver desired, InspectVolumeResponse existing) {
+        String driver = Objects.requireNonNullElse(existing.getDriver(), "");
+        if (!desired.getName().isEmpty() && !withoutLatestTag(desired.getName()).equals(withoutLatestTag(driver))) {
+            return Optional.of("driver " + driver + ", not " + desired.getName());
         }
-        Map<String, String> options = new TreeMap<>(Objects.requireNonNullElse(there.getOptions(), Map.of()));
-        Map<String, String> asked = new TreeMap<>();
-        wanted.getOptionsList().forEach(option -> asked.put(option.getKey(), option.getValue()));
-        return asked.isEmpty() || asked.equals(options)
+        Map<String, String> options = new TreeMap<>(Objects.requireNonNullElse(existing.getOptions(), Map.of()));
+        Map<String, String> desiredOptions = new TreeMap<>();
+        desired.getOptionsList().forEach(option -> desiredOptions.put(option.getKey(), option.getValue()));
+        return desiredOptions.isEmpty() || desiredOptions.equals(options)
                 ? Optional.empty()
-                : Optional.of(without(options, asked) + ", not " + without(asked, options));
+                : Optional.of(formatExtraOptions(options, desiredOptions) + ", not " + formatExtraOptions(desiredOptions, options));
     }
 
-    private static String plain(String driver) {
-        return driver.endsWith(LATEST) ? driver.substring(0, driver.length() - LATEST.length()) : driver;
+    private static String withoutLatestTag(String driver) {
+        return driver.endsWith(LATEST_TAG) ? driver.substring(0, driver.length() - LATEST_TAG.length()) : driver;
     }
 
-    private static String without(Map<String, String> options, Map<String, String> others) {
-        String rest = options.entrySet().stream().filter(option -> !others.entrySet().contains(option))
+    private static String formatExtraOptions(Map<String, String> options, Map<String, String> others) {
+        String extra = options.entrySet().stream().filter(option -> !others.entrySet().contains(option))
                 .map(option -> option.getKey() + "=" + option.getValue())
                 .collect(Collectors.joining(", "));
-        return rest.isEmpty() ? "no more options" : rest;
+        return extra.isEmpty() ? "no more options" : extra;
     }
 
     private Optional<InspectVolumeResponse> find(String name) throws ContainerRuntimeException, InterruptedException {
         try {
-            return Optional.of(engine.call("inspect volume " + name, ASK_LIMIT,
+            return Optional.of(engine.call("inspect volume " + name, REQUEST_TIMEOUT,
                     docker -> docker.inspectVolumeCmd(name).exec()));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
             }
@@ -94,29 +94,29 @@ record EngineVolumes(EngineConnection engine) {
 
     private boolean wasUsedBy(ContainerRequest request, String volume) throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list containers with " + volume, ASK_LIMIT, docker -> docker.listContainersCmd()
+            return engine.call("list containers with " + volume, REQUEST_TIMEOUT, docker -> docker.listContainersCmd()
                     .withShowAll(true)
                     .withVolumeFilter(List.of(volume))
                     .withLabelFilter(Map.of(ContainerLabels.SERVICE_ID, request.serviceId(), ContainerLabels.REVISION,
                             Long.toString(request.revision())))
                     .exec()).size() > 0;
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
 
     /** Returns the names of all volumes that are not anonymous. */
-    List<String> named() throws ContainerRuntimeException, InterruptedException {
+    List<String> listNamed() throws ContainerRuntimeException, InterruptedException {
         try {
-            List<InspectVolumeResponse> all = engine.call("list volumes", ASK_LIMIT,
+            List<InspectVolumeResponse> volumes = engine.call("list volumes", REQUEST_TIMEOUT,
                     docker -> docker.listVolumesCmd().exec().getVolumes());
-            return Objects.requireNonNullElse(all, List.<InspectVolumeResponse>of())
+            return Objects.requireNonNullElse(volumes, List.<InspectVolumeResponse>of())
                     .stream()
                     .map(InspectVolumeResponse::getName)
-                    .filter(name -> !isNameless(name))
-                    .limit(MOST)
+                    .filter(name -> !isAnonymous(name))
+                    .limit(MAX_VOLUMES)
                     .toList();
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }

@@ -34,12 +34,12 @@ final class ExtendedHostConfig extends HostConfig {
      *
      * @param logRotation limits for logs that would otherwise fill the disk; the task's own options take precedence
      */
-    void logTo(LogDriver driver, Optional<LogConfig> bounds) {
+    void logTo(LogDriver driver, Optional<LogConfig> logRotation) {
         boolean toFile = driver.getName().isEmpty() || driver.getName().equals(JSON_FILE);
         Map<String, String> options = new LinkedHashMap<>();
-        bounds.filter(_ -> toFile).ifPresent(bound -> options.putAll(bound.getConfig()));
+        logRotation.filter(_ -> toFile).ifPresent(rotation -> options.putAll(rotation.getConfig()));
         options.putAll(map(driver.getOptionsList()));
-        String name = driver.getName().isEmpty() && bounds.isPresent() ? JSON_FILE : driver.getName();
+        String name = driver.getName().isEmpty() && logRotation.isPresent() ? JSON_FILE : driver.getName();
         if (!name.isEmpty() || !options.isEmpty()) {
             more.put("LogConfig", Map.of("Type", name, "Config", options));
         }
@@ -63,8 +63,8 @@ final class ExtendedHostConfig extends HostConfig {
         if (spec.getHostsCount() > 0) {
             withExtraHosts(spec.getHostsList().stream()
                     .flatMap(line -> {
-                        List<String> words = List.of(line.split(" +"));
-                        return words.stream().skip(1).map(name -> name + ':' + words.getFirst());
+                        List<String> fields = List.of(line.split(" +"));
+                        return fields.stream().skip(1).map(name -> name + ':' + fields.getFirst());
                     })
                     .toArray(String[]::new));
         }

@@ -4,7 +4,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,57 +15,57 @@ import java.util.Optional;
  */
 final class HealthWatcher {
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     /** Bounds how long a health change goes unnoticed if its event is lost. */
-    private static final Duration LOOK = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
     /** Short, because the engine sends no event when a process starts listening. */
-    private static final Duration START_LOOK = Duration.ofMillis(100);
+    private static final Duration STARTING_POLL_INTERVAL = Duration.ofMillis(100);
     /** Short, because the engine sends no event when a further check fails. */
-    private static final Duration DOUBT_LOOK = Duration.ofMillis(500);
+    private static final Duration INCONCLUSIVE_POLL_INTERVAL = Duration.ofMillis(500);
     /** Prefix of the engine's error if containerd has responded but the host lacks {@code ps}. */
-    private static final String NO_LIST = "ps: ";
+    private static final String PS_ERROR_PREFIX = "ps: ";
     private static final int SERVER_ERROR = 500;
 
     private final EngineConnection engine;
     private final ContainerEvents events;
-    private final Look look;
+    private final Inspector inspector;
 
     /** Inspects the current state of a container. */
     @FunctionalInterface
-    interface Look {
-        ContainerInspection at(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
+    interface Inspector {
+        ContainerInspection inspect(ContainerRef container) throws ContainerRuntimeException, InterruptedException;
     }
 
-    HealthWatcher(EngineConnection engine, ContainerEvents events, Look look) {
+    HealthWatcher(EngineConnection engine, ContainerEvents events, Inspector inspector) {
         this.engine = engine;
         this.events = events;
-        this.look = look;
+        this.inspector = inspector;
     }
 
     /** Waits until the health differs from {@code lastSeen}; empty if the container is not running. */
-    Optional<ContainerHealth> await(ContainerRef container, ContainerHealth seen) throws ContainerRuntimeException, InterruptedException {
-        Instant able = Instant.MAX;
-        try (ContainerEvents.Subscription news = events.subscribe(container.id())) {
+    Optional<ContainerHealth> await(ContainerRef container, ContainerHealth lastSeen) throws ContainerRuntimeException, InterruptedException {
+        Instant responsiveAt = Instant.MAX;
+        try (ContainerEvents.Subscription subscription = events.subscribe(container.id())) {
             while (true) {
-                ContainerInspection now = look.at(container);
-                if (!now.isRunning()) {
+                ContainerInspection inspection = inspector.inspect(container);
+                if (!inspection.isRunning()) {
                     return Optional.empty();
                 }
-                EngineHealthStatus health = now.checked();
-                if (health.said().equals(seen)) {
-                    news.await(now.begins() ? START_LOOK : LOOK);
-                } else if (!health.isBad()) {
-                    return Optional.of(health.said());
+                EngineHealthStatus health = inspection.engineHealth();
+                if (health.reported().equals(lastSeen)) {
+                    subscription.await(inspection.awaitingListen() ? STARTING_POLL_INTERVAL : POLL_INTERVAL);
+                } else if (!health.isUnhealthy()) {
+                    return Optional.of(health.reported());
                 } else {
-                    if (able.equals(Instant.MAX) || health.isCertain(able)) {
-                        Instant answered = requireContainerd(container);
-                        EngineHealthStatus again = look.at(container).checked();
-                        if (again.isBad() && again.isCertain(able)) {
-                            return Optional.of(again.said());
+                    if (responsiveAt.equals(Instant.MAX) || health.isConclusive(responsiveAt)) {
+                        Instant engineTime = requireContainerd(container);
+                        EngineHealthStatus rechecked = inspector.inspect(container).engineHealth();
+                        if (rechecked.isUnhealthy() && rechecked.isConclusive(responsiveAt)) {
+                            return Optional.of(rechecked.reported());
                         }
-                        able = able.equals(Instant.MAX) ? answered : able;
+                        responsiveAt = responsiveAt.equals(Instant.MAX) ? engineTime : responsiveAt;
                     }
-                    news.await(DOUBT_LOOK);
+                    subscription.await(INCONCLUSIVE_POLL_INTERVAL);
                 }
             }
         }
@@ -74,20 +74,20 @@ final class HealthWatcher {
     /** Verifies that containerd responds, with a call that depends on it, and returns the engine's current time. */
     private Instant requireContainerd(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("list processes of " + container.id(), ASK_LIMIT,
+            engine.run("list processes of " + container.id(), REQUEST_TIMEOUT,
                     docker -> docker.topContainerCmd(container.id()).exec());
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             // A proxy in front of the engine may forbid this call.
-            if (e.status() >= SERVER_ERROR && !e.reason().startsWith(NO_LIST)) {
+            if (e.status() >= SERVER_ERROR && !e.reason().startsWith(PS_ERROR_PREFIX)) {
                 throw EngineErrors.infrastructure(e);
             }
         }
         try {
             return engine
-                    .call("info", ASK_LIMIT, docker -> Optional.ofNullable(docker.infoCmd().exec().getSystemTime()))
+                    .call("info", REQUEST_TIMEOUT, docker -> Optional.ofNullable(docker.infoCmd().exec().getSystemTime()))
                     .map(Instant::parse)
                     .orElseGet(Instant::now);
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }

@@ -4,7 +4,7 @@ import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TerminalSize;
 import java.time.Duration;
@@ -19,38 +19,38 @@ import java.util.Optional;
  */
 final class InitialTerminalSize {
 
-    private static final ApiVersion SINCE = new ApiVersion(1, 42);
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final ApiVersion MIN_API_VERSION = new ApiVersion(1, 42);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
     private static final String SHELL = "/bin/sh";
-    private static final String SET_AND_BECOME = "stty rows \"$1\" cols \"$2\" 2>/dev/null; shift 2; exec \"$@\"";
+    private static final String RESIZE_AND_EXEC = "stty rows \"$1\" cols \"$2\" 2>/dev/null; shift 2; exec \"$@\"";
 
     private InitialTerminalSize() {}
 
     /** True if the engine accepts the size in the exec start request. */
-    static boolean isKnownTo(Optional<ApiVersion> version) {
-        return version.filter(spoken -> spoken.has(SINCE)).isPresent();
+    static boolean isSupportedBy(Optional<ApiVersion> version) {
+        return version.filter(apiVersion -> apiVersion.isAtLeast(MIN_API_VERSION)).isPresent();
     }
 
     /** Returns the command line to execute, wrapped in a shell if necessary. */
-    static List<String> words(EngineConnection engine, String container, TaskCommand command)
-            throws Refused, ContainerRuntimeException, InterruptedException {
+    static List<String> commandLine(EngineConnection engine, String containerId, TaskCommand command)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         TerminalSize size = command.getTerminal();
-        if (size.getRows() == 0 || isKnownTo(engine.call("version", ASK_LIMIT, _ -> engine.version()))
-                || !hasShell(engine, container)) {
+        if (size.getRows() == 0 || isSupportedBy(engine.call("version", REQUEST_TIMEOUT, _ -> engine.version()))
+                || !hasShell(engine, containerId)) {
             return command.getCommandList();
         }
-        List<String> words = new ArrayList<>(List.of(SHELL, "-c", SET_AND_BECOME, SHELL,
+        List<String> commandLine = new ArrayList<>(List.of(SHELL, "-c", RESIZE_AND_EXEC, SHELL,
                 Integer.toString(size.getRows()), Integer.toString(size.getColumns())));
-        words.addAll(command.getCommandList());
-        return words;
+        commandLine.addAll(command.getCommandList());
+        return commandLine;
     }
 
-    private static boolean hasShell(EngineConnection engine, String container)
+    private static boolean hasShell(EngineConnection engine, String containerId)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.stream("look for a shell", Method.GET, "/containers/" + container + "/archive?path=" + SHELL,
+            return engine.stream("look for a shell", Method.GET, "/containers/" + containerId + "/archive?path=" + SHELL,
                     _ -> true);
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             return false;
         }
     }

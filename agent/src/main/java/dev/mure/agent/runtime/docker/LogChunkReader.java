@@ -26,14 +26,14 @@ import java.util.Optional;
 final class LogChunkReader {
 
     private static final int HEADER_BYTES = 8;
-    private static final int ERROR_OUTPUT = 2;
+    private static final int STDERR_STREAM = 2;
     /** Length at which the engine splits lines into chunks. */
-    private static final int CUT_BYTES = 16 << 10;
+    private static final int SPLIT_BYTES = 16 << 10;
     /** Includes the timestamp and details that precede the text. */
-    private static final int MAX_PIECE_BYTES = 1 << 20;
+    private static final int MAX_CHUNK_BYTES = 1 << 20;
 
     private final PushbackInputStream in;
-    private boolean known;
+    private boolean formatDetected;
     private boolean framed;
 
     LogChunkReader(InputStream in) {
@@ -42,16 +42,16 @@ final class LogChunkReader {
 
     /** Returns the next chunk; empty at the end of the log. */
     Optional<LogLine> next() throws IOException {
-        if (!known) {
+        if (!formatDetected) {
             byte[] header = in.readNBytes(HEADER_BYTES);
             if (header.length == 0) {
                 return Optional.empty();
             }
             in.unread(header);
-            framed = LogFrameDecoder.isStream(header);
-            known = true;
+            framed = LogFrameDecoder.isFrameHeader(header);
+            formatDetected = true;
         }
-        return framed ? frame() : line();
+        return framed ? readFrame() : readLine();
     }
 
     /** True if more input can be read without blocking. */
@@ -59,32 +59,32 @@ final class LogChunkReader {
         return in.available() > 0;
     }
 
-    private Optional<LogLine> frame() throws IOException {
+    private Optional<LogLine> readFrame() throws IOException {
         byte[] header = in.readNBytes(HEADER_BYTES);
-        if (header.length < HEADER_BYTES || LogFrameDecoder.isEngines(header)) {
+        if (header.length < HEADER_BYTES || LogFrameDecoder.isEngineError(header)) {
             return Optional.empty();
         }
         int length = new DataInputStream(new ByteArrayInputStream(header, 4, 4)).readInt();
-        if (length < 0 || length > MAX_PIECE_BYTES) {
+        if (length < 0 || length > MAX_CHUNK_BYTES) {
             throw new IOException("the engine's log has a piece of " + Integer.toUnsignedLong(length) + " bytes");
         }
-        byte[] piece = in.readNBytes(length);
-        if (piece.length < length) {
+        byte[] chunk = in.readNBytes(length);
+        if (chunk.length < length) {
             throw new EOFException("the engine's log broke off");
         }
-        return Optional.of(parse(piece, piece.length, header[0] == ERROR_OUTPUT));
+        return Optional.of(parse(chunk, chunk.length, header[0] == STDERR_STREAM));
     }
 
     /** Reads an unframed chunk. A chunk of a split line has no terminator; the next chunk follows immediately. */
-    private Optional<LogLine> line() throws IOException {
+    private Optional<LogLine> readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
-        int blanks = 0;
+        int spaces = 0;
         int text = 0;
         for (int next = in.read(); next >= 0; next = in.read()) {
             line.write(next);
-            text += blanks < 2 ? 0 : 1;
-            blanks += next == ' ' ? 1 : 0;
-            if (next == '\n' || text == CUT_BYTES || line.size() == MAX_PIECE_BYTES) {
+            text += spaces < 2 ? 0 : 1;
+            spaces += next == ' ' ? 1 : 0;
+            if (next == '\n' || text == SPLIT_BYTES || line.size() == MAX_CHUNK_BYTES) {
                 break;
             }
         }
@@ -94,28 +94,28 @@ final class LogChunkReader {
     }
 
     /** Parses {@code TIME DETAILS TEXT}; the details contain no spaces and are often empty. */
-    private static LogLine parse(byte[] piece, int length, boolean error) throws IOException {
-        int time = indexOf(piece, 0);
-        int details = indexOf(piece, time + 1);
-        if (time < 0 || details < 0) {
+    private static LogLine parse(byte[] chunk, int length, boolean stderr) throws IOException {
+        int timeEnd = indexOfSpace(chunk, 0);
+        int details = indexOfSpace(chunk, timeEnd + 1);
+        if (timeEnd < 0 || details < 0) {
             throw new IOException("the engine's log has a piece without a time");
         }
         try {
             return LogLine.newBuilder()
                     .setAt(LogCursor.timestamp(
-                            Instant.parse(new String(piece, 0, time, StandardCharsets.US_ASCII))))
-                    .addAllDetails(details(new String(piece, time + 1, details - time - 1, StandardCharsets.UTF_8)))
-                    .setErrorOutput(error)
-                    .setText(ByteString.copyFrom(piece, details + 1, length - details - 1))
+                            Instant.parse(new String(chunk, 0, timeEnd, StandardCharsets.US_ASCII))))
+                    .addAllDetails(parseDetails(new String(chunk, timeEnd + 1, details - timeEnd - 1, StandardCharsets.UTF_8)))
+                    .setErrorOutput(stderr)
+                    .setText(ByteString.copyFrom(chunk, details + 1, length - details - 1))
                     .build();
         } catch (DateTimeException e) {
             throw new IOException("the engine's log has a piece without a time", e);
         }
     }
 
-    private static int indexOf(byte[] piece, int from) {
-        for (int i = from; i < piece.length; i++) {
-            if (piece[i] == ' ') {
+    private static int indexOfSpace(byte[] chunk, int from) {
+        for (int i = from; i < chunk.length; i++) {
+            if (chunk[i] == ' ') {
                 return i;
             }
         }
@@ -123,19 +123,19 @@ final class LogChunkReader {
     }
 
     /** Parses {@code KEY=VALUE,…}, with URL-encoded keys and values. */
-    private static List<Label> details(String text) {
+    private static List<Label> parseDetails(String text) {
         List<Label> details = new ArrayList<>();
         for (String pair : text.isEmpty() ? new String[0] : text.split(",")) {
             int equals = pair.indexOf('=');
             details.add(Label.newBuilder()
-                    .setKey(unescaped(equals < 0 ? pair : pair.substring(0, equals)))
-                    .setValue(equals < 0 ? "" : unescaped(pair.substring(equals + 1)))
+                    .setKey(urlDecode(equals < 0 ? pair : pair.substring(0, equals)))
+                    .setValue(equals < 0 ? "" : urlDecode(pair.substring(equals + 1)))
                     .build());
         }
         return details;
     }
 
-    private static String unescaped(String text) {
+    private static String urlDecode(String text) {
         return URLDecoder.decode(text, StandardCharsets.UTF_8);
     }
 }

@@ -17,7 +17,7 @@ final class LogFrameDecoder {
 
     private static final int STREAM_BYTES = 4;
     /** The stream number of an error from the engine itself, which terminates the log. */
-    private static final int ENGINE = 3;
+    private static final int ENGINE_ERROR_STREAM = 3;
     private static final int MAX_BYTES = 4 << 20;
 
     private LogFrameDecoder() {}
@@ -25,28 +25,28 @@ final class LogFrameDecoder {
     /** Returns all lines in the order in which they were written, up to 4 MiB. */
     static List<String> lines(InputStream output) throws IOException {
         byte[] first = output.readNBytes(STREAM_BYTES);
-        InputStream whole = new SequenceInputStream(new ByteArrayInputStream(first), output);
-        byte[] text = isStream(first) ? withoutFrames(whole) : whole.readNBytes(MAX_BYTES);
+        InputStream combined = new SequenceInputStream(new ByteArrayInputStream(first), output);
+        byte[] text = isFrameHeader(first) ? demultiplex(combined) : combined.readNBytes(MAX_BYTES);
         return new String(text, StandardCharsets.UTF_8).lines().toList();
     }
 
     /** True if the bytes are the start of a frame header. */
-    static boolean isStream(byte[] header) {
-        return header.length >= STREAM_BYTES && header[0] >= 0 && header[0] <= ENGINE && header[1] == 0
+    static boolean isFrameHeader(byte[] header) {
+        return header.length >= STREAM_BYTES && header[0] >= 0 && header[0] <= ENGINE_ERROR_STREAM && header[1] == 0
                 && header[2] == 0 && header[3] == 0;
     }
 
     /** True if the header starts an error frame of the engine rather than container output. */
-    static boolean isEngines(byte[] header) {
-        return header[0] == ENGINE;
+    static boolean isEngineError(byte[] header) {
+        return header[0] == ENGINE_ERROR_STREAM;
     }
 
-    private static byte[] withoutFrames(InputStream frames) throws IOException {
+    private static byte[] demultiplex(InputStream frames) throws IOException {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         DataInputStream data = new DataInputStream(frames);
         while (text.size() < MAX_BYTES) {
             byte[] stream = data.readNBytes(STREAM_BYTES);
-            if (stream.length < STREAM_BYTES || isEngines(stream)) {
+            if (stream.length < STREAM_BYTES || isEngineError(stream)) {
                 break;
             }
             // The length is unsigned; bytes beyond the limit are not read.

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param outages the engine's outage count when the default was detected
  * @param config empty if the engine limits logs itself
  */
-record LogRotation(int losses, Optional<LogConfig> config) {
+record LogRotation(int outages, Optional<LogConfig> config) {
 
     static final LogRotation UNKNOWN = new LogRotation(-1, Optional.empty());
 
@@ -21,14 +21,14 @@ record LogRotation(int losses, Optional<LogConfig> config) {
     private static final String JSON_FILE = LogConfig.LoggingType.JSON_FILE.getType();
     private static final String MAX_SIZE = "max-size";
     private static final LogConfig BOUNDED = new LogConfig(LogConfig.LoggingType.JSON_FILE, Map.of(MAX_SIZE,
-            Long.toString(LogRetention.FILE_BYTES), "max-file", Integer.toString(LogRetention.FILES)));
+            Long.toString(LogRetention.MAX_FILE_BYTES), "max-file", Integer.toString(LogRetention.MAX_FILES)));
 
     /**
      * @param engineDefault the log configuration of a container that was created without one
      */
-    static LogRotation of(int losses, LogConfig given) {
-        boolean endless = given.getType() != null && JSON_FILE.equals(given.getType().getType())
-                && !Objects.requireNonNullElse(given.getConfig(), Map.<String, String>of()).containsKey(MAX_SIZE);
-        return new LogRotation(losses, endless ? Optional.of(BOUNDED) : Optional.empty());
+    static LogRotation of(int outages, LogConfig engineDefault) {
+        boolean unbounded = engineDefault.getType() != null && JSON_FILE.equals(engineDefault.getType().getType())
+                && !Objects.requireNonNullElse(engineDefault.getConfig(), Map.<String, String>of()).containsKey(MAX_SIZE);
+        return new LogRotation(outages, unbounded ? Optional.of(BOUNDED) : Optional.empty());
     }
 }

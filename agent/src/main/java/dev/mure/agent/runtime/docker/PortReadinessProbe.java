@@ -7,7 +7,7 @@ import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.InternetProtocol;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,45 +28,45 @@ import org.jspecify.annotations.Nullable;
  *
  * @param proc the {@code /proc} directory of the engine's host
  */
-record PortReadinessProbe(Path proc, Images images) {
+record PortReadinessProbe(Path proc, ImagePorts images) {
 
     /** Looks up the ports that an image exposes. */
-    interface Images {
-        ExposedPort @Nullable [] exposedPorts(String imageId) throws Refused, ContainerRuntimeException, InterruptedException;
+    interface ImagePorts {
+        ExposedPort @Nullable [] exposedPorts(String imageId) throws EngineApiException, ContainerRuntimeException, InterruptedException;
     }
 
     static PortReadinessProbe of(EngineConnection engine) {
         return new PortReadinessProbe(Path.of("/proc"), image -> Optional
-                .ofNullable(engine.call("inspect " + image, LIMIT, docker -> docker.inspectImageCmd(image).exec())
+                .ofNullable(engine.call("inspect " + image, TIMEOUT, docker -> docker.inspectImageCmd(image).exec())
                         .getConfig())
                 .map(ContainerConfig::getExposedPorts).orElse(null));
     }
 
     /** Time after which a container counts as running even if it is not listening. */
-    static final Duration LIMIT = Duration.ofSeconds(10);
-    private static final Set<String> ENGINES_OWN = Set.of("bridge", "host", "none");
+    static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Set<String> BUILT_IN_NETWORKS = Set.of("bridge", "host", "none");
     /**
      * Matches a socket that listens on a non-loopback address. The engine's embedded name server listens on loopback.
      */
-    private static final Pattern LISTENS =
+    private static final Pattern LISTENING_SOCKET =
             Pattern.compile("(?m)^ *\\d+: (?!.{6}7F:)(?!0{24}01000000:)[0-9A-F]+:[0-9A-F]{4} [0-9A-F:]+ 0A ");
 
-    boolean isAwaited(InspectContainerResponse answer, Instant now) throws ContainerRuntimeException, InterruptedException {
-        InspectContainerResponse.ContainerState state = answer.getState();
+    boolean isAwaitingListen(InspectContainerResponse response, Instant now) throws ContainerRuntimeException, InterruptedException {
+        InspectContainerResponse.ContainerState state = response.getState();
         return "running".equals(state.getStatus()) && state.getHealth() == null
-                && Instant.parse(Objects.requireNonNull(state.getStartedAt())).plus(LIMIT).isAfter(now)
-                && !ENGINES_OWN.containsAll(answer.getNetworkSettings().getNetworks().keySet())
-                && hasTcpPort(answer.getConfig().getExposedPorts())
-                && !listens(Objects.requireNonNullElse(state.getPidLong(), 0L))
-                && imageExposesPort(answer);
+                && Instant.parse(Objects.requireNonNull(state.getStartedAt())).plus(TIMEOUT).isAfter(now)
+                && !BUILT_IN_NETWORKS.containsAll(response.getNetworkSettings().getNetworks().keySet())
+                && hasTcpPort(response.getConfig().getExposedPorts())
+                && !isListening(Objects.requireNonNullElse(state.getPidLong(), 0L))
+                && imageExposesPort(response);
     }
 
-    private boolean imageExposesPort(InspectContainerResponse answer) throws ContainerRuntimeException, InterruptedException {
-        boolean publishes = Optional.ofNullable(answer.getHostConfig()).map(HostConfig::getPortBindings)
+    private boolean imageExposesPort(InspectContainerResponse response) throws ContainerRuntimeException, InterruptedException {
+        boolean publishes = Optional.ofNullable(response.getHostConfig()).map(HostConfig::getPortBindings)
                 .filter(ports -> !ports.getBindings().isEmpty()).isPresent();
         try {
-            return !publishes || hasTcpPort(images.exposedPorts(answer.getImageId()));
-        } catch (Refused e) {
+            return !publishes || hasTcpPort(images.exposedPorts(response.getImageId()));
+        } catch (EngineApiException e) {
             return true; // The image was removed by force; the wait is bounded anyway.
         }
     }
@@ -77,13 +77,13 @@ record PortReadinessProbe(Path proc, Images images) {
     }
 
     /** True if the process listens, or if that cannot be determined, so that the task is not delayed. */
-    private boolean listens(long pid) {
+    private boolean isListening(long pid) {
         Path net = proc.resolve(Long.toString(pid)).resolve("net");
         try {
             String sockets = Files.readString(net.resolve("tcp"));
-            return LISTENS.matcher(sockets).find()
+            return LISTENING_SOCKET.matcher(sockets).find()
                     || (Files.exists(net.resolve("tcp6"))
-                            && LISTENS.matcher(Files.readString(net.resolve("tcp6"))).find());
+                            && LISTENING_SOCKET.matcher(Files.readString(net.resolve("tcp6"))).find());
         } catch (IOException e) {
             return true;
         }

@@ -17,35 +17,35 @@ import java.util.regex.Pattern;
 record RemappedRoot(int uid, int gid) {
 
     /** For an engine without {@code userns-remap}. */
-    static final RemappedRoot OURS = new RemappedRoot(0, 0);
+    static final RemappedRoot IDENTITY = new RemappedRoot(0, 0);
 
-    private static final Pattern DIRECTORY = Pattern.compile(".*/([0-9]{1,9})\\.([0-9]{1,9})");
+    private static final Pattern DATA_DIRECTORY = Pattern.compile(".*/([0-9]{1,9})\\.([0-9]{1,9})");
 
     /**
      * Returns the engine's mapping; empty if its containers cannot use the agent's files, as with a rootless engine,
      * which has its own {@code /run}.
      */
-    static Optional<RemappedRoot> of(Info engine) {
-        if (EngineCapabilities.isRootless(engine)) {
+    static Optional<RemappedRoot> of(Info info) {
+        if (EngineCapabilities.isRootless(info)) {
             return Optional.empty();
         }
-        List<String> options = Objects.requireNonNullElse(engine.getSecurityOptions(), List.of());
+        List<String> options = Objects.requireNonNullElse(info.getSecurityOptions(), List.of());
         if (options.stream().noneMatch(option -> option.contains("name=userns"))) {
-            return Optional.of(OURS);
+            return Optional.of(IDENTITY);
         }
         // Such an engine names its data directory after the remapped uid and gid.
-        Matcher directory = DIRECTORY.matcher(Objects.requireNonNullElse(engine.getDockerRootDir(), ""));
+        Matcher directory = DATA_DIRECTORY.matcher(Objects.requireNonNullElse(info.getDockerRootDir(), ""));
         return directory.matches()
                 ? Optional.of(new RemappedRoot(Integer.parseInt(directory.group(1)), Integer.parseInt(directory.group(2))))
                 : Optional.empty();
     }
 
     /** Offsets the files' owners, so that containers see the requested uid and gid. */
-    Map<String, Entry> owning(Map<String, Entry> files) {
-        Map<String, Entry> owned = new LinkedHashMap<>();
-        files.forEach((path, file) -> owned.put(path,
+    Map<String, Entry> remapOwners(Map<String, Entry> files) {
+        Map<String, Entry> remapped = new LinkedHashMap<>();
+        files.forEach((path, file) -> remapped.put(path,
                 new Entry(file.content(), file.uid().map(id -> uid + id), file.gid().map(id -> gid + id),
                         file.mode())));
-        return owned;
+        return remapped;
     }
 }

@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param executable the launcher on this host; not stored in the tmpfs, which forbids execution
  */
-record SecretEnvLauncher(BundledExecutable program) {
+record SecretEnvLauncher(BundledExecutable executable) {
 
     /** The launcher's path in containers. */
-    static final String PROGRAM = "/run/mure-with-secrets";
+    static final String LAUNCHER_PATH = "/run/mure-with-secrets";
     /** The directory in containers with the secrets that become variables. */
-    static final String DIRECTORY = "/run/mure-variables";
+    static final String VARIABLES_DIRECTORY = "/run/mure-variables";
 
     /**
      * Returns the launcher for this host's architecture, to be installed in the directory; empty if none is bundled for
@@ -53,11 +53,11 @@ record SecretEnvLauncher(BundledExecutable program) {
      */
     static List<String> command(ContainerSpec spec, ContainerConfig image) throws ContainerRuntimeException {
         List<String> command = new ArrayList<>(spec.getCommandList());
-        boolean imagesOwn = command.isEmpty();
-        if (imagesOwn) {
-            command.addAll(words(image.getEntrypoint()));
+        boolean useImageEntrypoint = command.isEmpty();
+        if (useImageEntrypoint) {
+            command.addAll(listOrEmpty(image.getEntrypoint()));
         }
-        command.addAll(imagesOwn && spec.getArgsCount() == 0 ? words(image.getCmd()) : spec.getArgsList());
+        command.addAll(useImageEntrypoint && spec.getArgsCount() == 0 ? listOrEmpty(image.getCmd()) : spec.getArgsList());
         if (command.isEmpty()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "No command specified");
         }
@@ -65,13 +65,13 @@ record SecretEnvLauncher(BundledExecutable program) {
     }
 
     /** Installs the launcher if necessary, and returns its path on this host. */
-    Path installed() throws ContainerRuntimeException {
+    Path install() throws ContainerRuntimeException {
         try {
-            Path installed = program.installed();
+            Path hostPath = executable.install();
             if (SelinuxLabel.isNeeded()) {
-                SelinuxLabel.put(installed);
+                SelinuxLabel.apply(hostPath);
             }
-            return installed;
+            return hostPath;
         } catch (IOException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "secrets can't be variables on this node now: " + e.getMessage(), e);
@@ -79,19 +79,19 @@ record SecretEnvLauncher(BundledExecutable program) {
     }
 
     /** Mounts the launcher and makes it the entrypoint that runs the command. */
-    static CreateContainerCmd wrap(CreateContainerCmd create, Path installed, List<String> command,
+    static CreateContainerCmd wrap(CreateContainerCmd create, Path hostPath, List<String> command,
             List<String> variables) {
-        List<String> entrypoint = new ArrayList<>(List.of(PROGRAM));
-        variables.forEach(name -> entrypoint.add(name + "=" + DIRECTORY + '/' + name));
+        List<String> entrypoint = new ArrayList<>(List.of(LAUNCHER_PATH));
+        variables.forEach(name -> entrypoint.add(name + "=" + VARIABLES_DIRECTORY + '/' + name));
         entrypoint.add("--");
-        HostConfig host = Objects.requireNonNull(create.getHostConfig());
-        List<Mount> mounts = new ArrayList<>(Objects.requireNonNullElse(host.getMounts(), List.of()));
-        mounts.add(new Mount().withType(MountType.BIND).withSource(installed.toString()).withTarget(PROGRAM)
+        HostConfig hostConfig = Objects.requireNonNull(create.getHostConfig());
+        List<Mount> mounts = new ArrayList<>(Objects.requireNonNullElse(hostConfig.getMounts(), List.of()));
+        mounts.add(new Mount().withType(MountType.BIND).withSource(hostPath.toString()).withTarget(LAUNCHER_PATH)
                 .withReadOnly(true));
-        return create.withEntrypoint(entrypoint).withCmd(command).withHostConfig(host.withMounts(mounts));
+        return create.withEntrypoint(entrypoint).withCmd(command).withHostConfig(hostConfig.withMounts(mounts));
     }
 
-    private static List<String> words(String @Nullable [] words) {
-        return words == null ? List.of() : Arrays.asList(words);
+    private static List<String> listOrEmpty(String @Nullable [] array) {
+        return array == null ? List.of() : Arrays.asList(array);
     }
 }

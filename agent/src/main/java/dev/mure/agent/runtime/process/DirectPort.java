@@ -10,7 +10,7 @@ record DirectPort(boolean udp, int target, int published) {
                 port.getPublishedPort());
     }
 
-    PortConfig config() {
+    PortConfig toPortConfig() {
         return PortConfig.newBuilder()
                 .setProtocol(udp ? PortConfig.Protocol.UDP : PortConfig.Protocol.TCP)
                 .setTargetPort(target)

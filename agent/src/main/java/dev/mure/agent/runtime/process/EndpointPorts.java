@@ -28,7 +28,7 @@ record EndpointPorts(Map<Integer, Integer> own, Map<String, String> variables) {
      *     the port
      * @param freePort supplies an unused port
      */
-    static EndpointPorts choose(List<Integer> targets, Map<String, String> asked, IntSupplier free) {
+    static EndpointPorts choose(List<Integer> targets, Map<String, String> userEnv, IntSupplier freePort) {
         Map<Integer, Integer> own = new LinkedHashMap<>();
         Map<String, String> variables = new LinkedHashMap<>();
         for (int target : targets) {
@@ -40,17 +40,17 @@ record EndpointPorts(Map<Integer, Integer> own, Map<String, String> variables) {
                 names.add(VARIABLE + "_" + target);
             }
             int port = names.reversed().stream()
-                    .flatMap(name -> port(asked.getOrDefault(name, "")).stream())
+                    .flatMap(name -> parsePort(userEnv.getOrDefault(name, "")).stream())
                     .findFirst()
-                    .orElseGet(free::getAsInt);
+                    .orElseGet(freePort::getAsInt);
             own.put(target, port);
             names.forEach(name -> variables.put(name, Integer.toString(port)));
         }
-        variables.keySet().removeAll(asked.keySet());
+        variables.keySet().removeAll(userEnv.keySet());
         return new EndpointPorts(own, variables);
     }
 
-    private static Optional<Integer> port(String text) {
+    private static Optional<Integer> parsePort(String text) {
         return Optional.of(text).filter(NUMBER.asMatchPredicate()).map(Integer::valueOf)
                 .filter(port -> port > 0 && port <= 0xFFFF);
     }

@@ -32,40 +32,40 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
      */
     static HealthCheck of(HealthConfig spec, ImageConfig.Healthcheck image) throws ContainerRuntimeException {
         List<String> test = spec.getTestCount() > 0
-                ? command(spec.getTestList(), ContainerRuntimeException.Kind.APPLICATION)
-                : command(image.test(), ContainerRuntimeException.Kind.IMAGE);
+                ? parseTest(spec.getTestList(), ContainerRuntimeException.Kind.APPLICATION)
+                : parseTest(image.test(), ContainerRuntimeException.Kind.IMAGE);
         if (test.isEmpty()) {
             return NONE;
         }
-        return new HealthCheck(test, first(nanos(spec.getInterval()), image.interval(), DEFAULT_INTERVAL),
-                first(nanos(spec.getTimeout()), image.timeout(), DEFAULT_TIMEOUT),
-                Math.toIntExact(first(spec.getRetries(), image.retries(), DEFAULT_RETRIES)),
-                first(nanos(spec.getStartPeriod()), image.startPeriod(), 0),
-                first(nanos(spec.getStartInterval()), image.startInterval(), DEFAULT_START_INTERVAL));
+        return new HealthCheck(test, firstPositive(nanos(spec.getInterval()), image.interval(), DEFAULT_INTERVAL),
+                firstPositive(nanos(spec.getTimeout()), image.timeout(), DEFAULT_TIMEOUT),
+                Math.toIntExact(firstPositive(spec.getRetries(), image.retries(), DEFAULT_RETRIES)),
+                firstPositive(nanos(spec.getStartPeriod()), image.startPeriod(), 0),
+                firstPositive(nanos(spec.getStartInterval()), image.startInterval(), DEFAULT_START_INTERVAL));
     }
 
     boolean isNone() {
         return test.isEmpty();
     }
 
-    private static List<String> command(List<String> test, ContainerRuntimeException.Kind whose) throws ContainerRuntimeException {
+    private static List<String> parseTest(List<String> test, ContainerRuntimeException.Kind failureKind) throws ContainerRuntimeException {
         String kind = test.isEmpty() ? "NONE" : test.getFirst();
-        List<String> rest = test.isEmpty() ? List.of() : test.subList(1, test.size());
+        List<String> arguments = test.isEmpty() ? List.of() : test.subList(1, test.size());
         if (kind.equals("NONE")) {
             return List.of();
         }
-        if (kind.equals("CMD") && !rest.isEmpty()) {
-            return List.copyOf(rest);
+        if (kind.equals("CMD") && !arguments.isEmpty()) {
+            return List.copyOf(arguments);
         }
-        if (kind.equals("CMD-SHELL") && !rest.isEmpty()) {
-            return Stream.concat(Stream.of("/bin/sh", "-c"), rest.stream()).toList();
+        if (kind.equals("CMD-SHELL") && !arguments.isEmpty()) {
+            return Stream.concat(Stream.of("/bin/sh", "-c"), arguments.stream()).toList();
         }
-        throw new ContainerRuntimeException(whose, "Invalid health check " + test
+        throw new ContainerRuntimeException(failureKind, "Invalid health check " + test
                 + " (expected: NONE, CMD and a command, or CMD-SHELL and one line)");
     }
 
-    private static long first(long spec, long image, long otherwise) {
-        return spec > 0 ? spec : image > 0 ? image : otherwise;
+    private static long firstPositive(long spec, long image, long fallback) {
+        return spec > 0 ? spec : image > 0 ? image : fallback;
     }
 
     private static long nanos(Duration duration) {

@@ -10,7 +10,7 @@ import dev.mure.agent.runtime.ContainerHealth;
 record HealthCheckState(ContainerHealth health, int failures) {
 
     /** Returns the state before the first check. */
-    static HealthCheckState begun() {
+    static HealthCheckState initial() {
         return new HealthCheckState(new ContainerHealth.Starting(), 0);
     }
 
@@ -19,23 +19,23 @@ record HealthCheckState(ContainerHealth health, int failures) {
      *
      * @param ageNanos the time from the start of the task to the start of the check
      */
-    HealthCheckState after(HealthCheckResult result, long age, HealthCheck check) {
+    HealthCheckState after(HealthCheckResult result, long ageNanos, HealthCheck check) {
         if (result.succeeded()) {
             return new HealthCheckState(new ContainerHealth.Healthy(), 0);
         }
-        if (isStartingUp(age, check)) {
+        if (isInStartPeriod(ageNanos, check)) {
             return this;
         }
-        int more = failures + 1;
-        return new HealthCheckState(more >= check.retries() ? new ContainerHealth.Unhealthy(result.output()) : health, more);
+        int newFailures = failures + 1;
+        return new HealthCheckState(newFailures >= check.retries() ? new ContainerHealth.Unhealthy(result.output()) : health, newFailures);
     }
 
     /** Returns the time from the end of a check, or from the start of the task, to the next check. */
-    long pause(long age, HealthCheck check) {
-        return isStartingUp(age, check) ? check.startInterval() : check.interval();
+    long delayNanos(long ageNanos, HealthCheck check) {
+        return isInStartPeriod(ageNanos, check) ? check.startInterval() : check.interval();
     }
 
-    private boolean isStartingUp(long age, HealthCheck check) {
-        return health instanceof ContainerHealth.Starting && age < check.startPeriod();
+    private boolean isInStartPeriod(long ageNanos, HealthCheck check) {
+        return health instanceof ContainerHealth.Starting && ageNanos < check.startPeriod();
     }
 }

@@ -25,9 +25,9 @@ final class HealthMonitor {
 
     private final TaskDirectory directory;
     private final ProcessPlan plan;
-    private final List<String> detached;
+    private final List<String> detachPrefix;
 
-    private volatile HealthCheckState progress;
+    private volatile HealthCheckState checkState;
     // Accessed only by the waiting thread.
     private long dueNanos;
 
@@ -36,26 +36,26 @@ final class HealthMonitor {
      *
      * @param detachPrefix the command prefix that runs a command in its own session
      */
-    HealthMonitor(TaskDirectory directory, ProcessPlan plan, List<String> detached) throws IOException {
+    HealthMonitor(TaskDirectory directory, ProcessPlan plan, List<String> detachPrefix) throws IOException {
         this.directory = directory;
         this.plan = plan;
-        this.detached = detached;
-        this.progress = new HealthCheckState(directory.health(plan.health()), 0);
+        this.detachPrefix = detachPrefix;
+        this.checkState = new HealthCheckState(directory.health(plan.health()), 0);
         // The first check is scheduled from the task's start, so a restarted agent runs an overdue check immediately.
-        long age = directory.ageNanos();
-        this.dueNanos = System.nanoTime() + Math.max(0, progress.pause(age, plan.health()) - age);
+        long ageNanos = directory.ageNanos();
+        this.dueNanos = System.nanoTime() + Math.max(0, checkState.delayNanos(ageNanos, plan.health()) - ageNanos);
     }
 
     ContainerHealth health() {
-        return progress.health();
+        return checkState.health();
     }
 
     /** Runs checks until the health differs from {@code seen}. Returns empty if the task is not running. */
     Optional<ContainerHealth> await(ContainerHealth seen) throws IOException, InterruptedException {
         while (directory.state() instanceof ContainerState.Running) {
-            ContainerHealth now = progress.health();
-            if (!now.equals(seen)) {
-                return Optional.of(now);
+            ContainerHealth current = checkState.health();
+            if (!current.equals(seen)) {
+                return Optional.of(current);
             }
             TimeUnit.NANOSECONDS.sleep(dueNanos - System.nanoTime());
             check();
@@ -64,29 +64,29 @@ final class HealthMonitor {
     }
 
     private void check() throws IOException, InterruptedException {
-        long age = directory.ageNanos();
-        HealthCheckResult result = run();
+        long ageNanos = directory.ageNanos();
+        HealthCheckResult result = runCheckCommand();
         // Ignore the result if the task has exited, because the exit may have made the check fail.
         if (!(directory.state() instanceof ContainerState.Running)) {
             return;
         }
-        progress = progress.after(result, age, plan.health());
-        directory.note(progress.health());
-        dueNanos = System.nanoTime() + progress.pause(directory.ageNanos(), plan.health());
-        log.debug("Task {}: check {} -> {}", plan.taskId(), result, progress);
+        checkState = checkState.after(result, ageNanos, plan.health());
+        directory.recordHealth(checkState.health());
+        dueNanos = System.nanoTime() + checkState.delayNanos(directory.ageNanos(), plan.health());
+        log.debug("Task {}: check {} -> {}", plan.taskId(), result, checkState);
     }
 
     /** Runs the check in the task's environment and working directory, like every other process of the task. */
-    private HealthCheckResult run() throws IOException, InterruptedException {
+    private HealthCheckResult runCheckCommand() throws IOException, InterruptedException {
         OutputLog output = directory.checkOutput();
-        List<String> command = new ArrayList<>(detached);
+        List<String> command = new ArrayList<>(detachPrefix);
         try {
-            command.add(plan.program(plan.health().test()).toString());
+            command.add(plan.resolveExecutable(plan.health().test()).toString());
         } catch (ContainerRuntimeException e) {
             return new HealthCheckResult(false, e.reason());
         }
         command.addAll(plan.health().test().subList(1, plan.health().test().size()));
-        ProcessBuilder builder = new ProcessBuilder(command).directory(plan.folder().toFile())
+        ProcessBuilder builder = new ProcessBuilder(command).directory(plan.workingDirectory().toFile())
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
                 .redirectErrorStream(true)
                 .redirectOutput(output.file().toFile());
@@ -110,7 +110,7 @@ final class HealthMonitor {
     private static void killGroup(long group) throws IOException {
         boolean interrupted = Thread.interrupted();
         try {
-            Signals.toGroup("KILL", group);
+            Signals.sendToGroup("KILL", group);
         } catch (InterruptedException e) {
             interrupted = true;
         } finally {

@@ -30,27 +30,27 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
 
     private static final String FILE = "image.json";
 
-    static ImageConfig load(Path images, String reference) throws ContainerRuntimeException {
-        Path directory = ImageDirectoryName.parse(reference).in(images).toAbsolutePath().normalize();
+    static ImageConfig load(Path imagesDirectory, String reference) throws ContainerRuntimeException {
+        Path directory = ImageDirectoryName.parse(reference).resolveIn(imagesDirectory).toAbsolutePath().normalize();
         Path file = directory.resolve(FILE);
         try {
             return parse(directory, TextFile.read(file));
         } catch (NoSuchFileException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: " + reference, e);
         } catch (IOException e) {
-            throw broken(reference, file, "can't be read: " + e.getMessage());
+            throw invalidImage(reference, file, "can't be read: " + e.getMessage());
         } catch (JsonParseException | IllegalStateException e) {
-            throw broken(reference, file, "is not an OCI image config: " + e.getMessage());
+            throw invalidImage(reference, file, "is not an OCI image config: " + e.getMessage());
         }
     }
 
     private static ImageConfig parse(Path directory, String json) {
-        JsonObject top = JsonParser.parseString(json).getAsJsonObject();
-        JsonElement below = top.get("config");
-        Fields fields = new Gson().fromJson(below != null && below.isJsonObject() ? below : top, Fields.class);
-        for (List<String> words : List.of(orEmpty(fields.entrypoint), orEmpty(fields.cmd), orEmpty(fields.env),
+        JsonObject root = JsonParser.parseString(json).getAsJsonObject();
+        JsonElement nested = root.get("config");
+        Fields fields = new Gson().fromJson(nested != null && nested.isJsonObject() ? nested : root, Fields.class);
+        for (List<String> values : List.of(orEmpty(fields.entrypoint), orEmpty(fields.cmd), orEmpty(fields.env),
                 fields.healthcheck == null ? List.<String>of() : fields.healthcheck.test)) {
-            if (words.stream().anyMatch(Objects::isNull)) {
+            if (values.stream().anyMatch(Objects::isNull)) {
                 throw new JsonParseException("a list in it has a null");
             }
         }
@@ -59,8 +59,8 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
                 fields.healthcheck == null ? Healthcheck.NONE : fields.healthcheck);
     }
 
-    private static ContainerRuntimeException broken(String reference, Path file, String what) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "image " + reference + ": " + file + " " + what);
+    private static ContainerRuntimeException invalidImage(String reference, Path file, String problem) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "image " + reference + ": " + file + " " + problem);
     }
 
     private static List<String> orEmpty(@Nullable List<String> list) {

@@ -31,7 +31,7 @@ record ImageDirectoryName(String name, String tag) {
         return new ImageDirectoryName(matcher.group("name"), tag == null ? "latest" : tag);
     }
 
-    Path in(Path images) {
-        return images.resolve(name).resolve(tag);
+    Path resolveIn(Path imagesDirectory) {
+        return imagesDirectory.resolve(name).resolve(tag);
     }
 }

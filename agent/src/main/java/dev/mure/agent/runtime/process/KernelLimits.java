@@ -22,36 +22,36 @@ record KernelLimits(Optional<String> prlimit, Optional<String> choom) {
     }
 
     /** Returns the spec fields that cannot be applied on this host. */
-    String[] missing() {
-        List<String> missing = new ArrayList<>();
+    String[] unsupportedFields() {
+        List<String> fields = new ArrayList<>();
         if (prlimit.isEmpty()) {
-            missing.add(ULIMITS);
+            fields.add(ULIMITS);
         }
         if (choom.isEmpty()) {
-            missing.add(OOM_SCORE);
+            fields.add(OOM_SCORE);
         }
-        return missing.toArray(String[]::new);
+        return fields.toArray(String[]::new);
     }
 
     /** Returns the command prefix that runs a command with the spec's limits; empty if there are none. */
-    List<String> words(ContainerSpec spec) {
-        List<String> words = new ArrayList<>();
+    List<String> commandPrefix(ContainerSpec spec) {
+        List<String> prefix = new ArrayList<>();
         if (spec.getOomScoreAdj() != 0 && choom.isPresent()) {
-            words.addAll(List.of(choom.get(), "-n", Long.toString(spec.getOomScoreAdj()), "--"));
+            prefix.addAll(List.of(choom.get(), "-n", Long.toString(spec.getOomScoreAdj()), "--"));
         }
         if (spec.getUlimitsCount() > 0 && prlimit.isPresent()) {
-            words.add(prlimit.get());
-            spec.getUlimitsList().forEach(limit -> words.add(option(limit)));
-            words.add("--");
+            prefix.add(prlimit.get());
+            spec.getUlimitsList().forEach(limit -> prefix.add(option(limit)));
+            prefix.add("--");
         }
-        return words;
+        return prefix;
     }
 
     private static String option(Ulimit limit) {
-        return "--" + limit.getName() + '=' + text(limit.getSoft()) + ':' + text(limit.getHard());
+        return "--" + limit.getName() + '=' + format(limit.getSoft()) + ':' + format(limit.getHard());
     }
 
-    private static String text(long value) {
+    private static String format(long value) {
         return value < 0 ? "unlimited" : Long.toString(value);
     }
 }

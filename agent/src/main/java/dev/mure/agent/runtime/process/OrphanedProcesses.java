@@ -23,23 +23,23 @@ import java.util.stream.Collectors;
  */
 final class OrphanedProcesses {
 
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    private record Stray(long pid, Map<String, String> variables) {
+    private record ProcessInfo(long pid, Map<String, String> variables) {
 
-        boolean isOf(String taskId) {
+        boolean belongsTo(String taskId) {
             return taskId.equals(variables.get(ProcFiles.TASK_ID_VARIABLE));
         }
 
-        boolean isOne() {
-            return variables.containsKey(ProcFiles.TASK_ID_VARIABLE) && variables.containsKey(ProcessPlan.NODE_ID)
-                    && variables.containsKey(ProcessPlan.TASK_DIRECTORY)
-                    && !Files.exists(Path.of(variables.get(ProcessPlan.TASK_DIRECTORY)));
+        boolean isOrphaned() {
+            return variables.containsKey(ProcFiles.TASK_ID_VARIABLE) && variables.containsKey(ProcessPlan.NODE_ID_VARIABLE)
+                    && variables.containsKey(ProcessPlan.TASK_DIRECTORY_VARIABLE)
+                    && !Files.exists(Path.of(variables.get(ProcessPlan.TASK_DIRECTORY_VARIABLE)));
         }
 
         NeighbourContainer container() {
             String taskId = variables.getOrDefault(ProcFiles.TASK_ID_VARIABLE, "");
-            return new NeighbourContainer(variables.getOrDefault(ProcessPlan.NODE_ID, ""),
+            return new NeighbourContainer(variables.getOrDefault(ProcessPlan.NODE_ID_VARIABLE, ""),
                     new ContainerRef(taskId, taskId), SlotKey.getDefaultInstance(), List.of());
         }
     }
@@ -48,33 +48,33 @@ final class OrphanedProcesses {
 
     /** Returns the orphaned tasks of all nodes. */
     static List<NeighbourContainer> find() throws IOException {
-        return processes(Stray::isOne).stream().map(Stray::container).distinct().toList();
+        return processes(ProcessInfo::isOrphaned).stream().map(ProcessInfo::container).distinct().toList();
     }
 
     /** Sends SIGTERM to a task's processes, and SIGKILL if they still run after the grace period. */
-    static void end(String taskId, Duration grace) throws IOException, InterruptedException {
-        Predicate<Stray> its = stray -> stray.isOf(taskId) && stray.isOne();
-        signal("TERM", processes(its));
-        Deadline deadline = Deadline.in(grace);
-        while (!deadline.isOver() && !processes(its).isEmpty()) {
-            Thread.sleep(LOOK);
+    static void stop(String taskId, Duration grace) throws IOException, InterruptedException {
+        Predicate<ProcessInfo> isTaskOrphan = info -> info.belongsTo(taskId) && info.isOrphaned();
+        signal("TERM", processes(isTaskOrphan));
+        Deadline deadline = Deadline.after(grace);
+        while (!deadline.isExpired() && !processes(isTaskOrphan).isEmpty()) {
+            Thread.sleep(POLL_INTERVAL);
         }
-        signal("KILL", processes(its));
+        signal("KILL", processes(isTaskOrphan));
     }
 
-    private static void signal(String signal, List<Stray> strays) throws IOException, InterruptedException {
-        for (Stray stray : strays) {
-            Signals.toProcess(signal, stray.pid());
+    private static void signal(String signal, List<ProcessInfo> targets) throws IOException, InterruptedException {
+        for (ProcessInfo info : targets) {
+            Signals.sendToProcess(signal, info.pid());
         }
     }
 
-    private static List<Stray> processes(Predicate<Stray> which) throws IOException {
-        List<Stray> found = new ArrayList<>();
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
-            for (Path process : all) {
-                Stray stray = new Stray(Long.parseLong(process.getFileName().toString()), variables(process));
-                if (which.test(stray)) {
-                    found.add(stray);
+    private static List<ProcessInfo> processes(Predicate<ProcessInfo> filter) throws IOException {
+        List<ProcessInfo> found = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
+            for (Path process : entries) {
+                ProcessInfo info = new ProcessInfo(Long.parseLong(process.getFileName().toString()), variables(process));
+                if (filter.test(info)) {
+                    found.add(info);
                 }
             }
         }
@@ -86,6 +86,6 @@ final class OrphanedProcesses {
                 .map(PackedEnvironment::unpacked)
                 .filter(variable -> variable.startsWith("MURE_") && variable.indexOf('=') > 0)
                 .collect(Collectors.toMap(variable -> variable.substring(0, variable.indexOf('=')),
-                        variable -> variable.substring(variable.indexOf('=') + 1), (one, _) -> one, TreeMap::new));
+                        variable -> variable.substring(variable.indexOf('=') + 1), (first, _) -> first, TreeMap::new));
     }
 }

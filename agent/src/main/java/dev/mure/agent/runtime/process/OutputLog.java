@@ -19,7 +19,7 @@ record OutputLog(Path file) {
     private static final int MAX_TAIL_BYTES = 256 << 10;
 
     /** Returns the file with the output from before the last rotation. */
-    Path older() {
+    Path rotatedFile() {
         return file.resolveSibling(file.getFileName() + ".1");
     }
 
@@ -35,8 +35,8 @@ record OutputLog(Path file) {
             while (bytes.hasRemaining() && channel.read(bytes) >= 0) {
                 // Read until the buffer is full.
             }
-            List<String> all = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8).lines().toList();
-            return all.subList(Math.max(0, all.size() - lines), all.size());
+            List<String> allLines = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8).lines().toList();
+            return allLines.subList(Math.max(0, allLines.size() - lines), allLines.size());
         }
     }
 
@@ -44,15 +44,15 @@ record OutputLog(Path file) {
      * If the file is too large, copies its newest part to {@link #rotatedFile} and truncates it. Output written during
      * the rotation may be lost.
      */
-    void cut() throws IOException {
-        if (!Files.exists(file) || Files.size(file) <= LogRetention.FILE_BYTES) {
+    void rotate() throws IOException {
+        if (!Files.exists(file) || Files.size(file) <= LogRetention.MAX_FILE_BYTES) {
             return;
         }
         try (FileChannel from = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-                FileChannel to = FileChannel.open(older(),
+                FileChannel to = FileChannel.open(rotatedFile(),
                         StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
             long end = from.size();
-            long position = end - LogRetention.FILE_BYTES;
+            long position = end - LogRetention.MAX_FILE_BYTES;
             while (position < end) {
                 position += from.transferTo(position, end - position, to);
             }

@@ -17,11 +17,11 @@ import java.util.Optional;
  */
 record PackedEnvironment(Map<String, String> variables, List<String> unpack) {
 
-    private static final String CARRIER = "MURE_ENV_";
+    private static final String CARRIER_PREFIX = "MURE_ENV_";
 
     /** Returns the assignment inside a carrier variable; any other variable is returned unchanged. */
     static String unpacked(String variable) {
-        return variable.startsWith(CARRIER) ? variable.substring(variable.indexOf('=') + 1) : variable;
+        return variable.startsWith(CARRIER_PREFIX) ? variable.substring(variable.indexOf('=') + 1) : variable;
     }
 
     /**
@@ -35,7 +35,7 @@ record PackedEnvironment(Map<String, String> variables, List<String> unpack) {
         Map<String, String> variables = new LinkedHashMap<>();
         StringBuilder assignments = new StringBuilder("--");
         plan.environment().forEach((name, value) -> {
-            String carrier = CARRIER + variables.size();
+            String carrier = CARRIER_PREFIX + variables.size();
             variables.put(carrier, name + "=" + value);
             assignments.append(" ${").append(carrier).append('}');
         });

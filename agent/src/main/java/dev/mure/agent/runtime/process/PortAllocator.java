@@ -13,20 +13,20 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class PortAllocator {
 
-    private static final int FIRST = 20_000;
-    private static final int COUNT = 10_000;
+    private static final int FIRST_PORT = 20_000;
+    private static final int PORT_COUNT = 10_000;
 
-    private final AtomicInteger next = new AtomicInteger(ThreadLocalRandom.current().nextInt(COUNT));
+    private final AtomicInteger nextOffset = new AtomicInteger(ThreadLocalRandom.current().nextInt(PORT_COUNT));
 
     /** Returns the next unused port. */
     int next() {
-        for (int tries = 0; tries < COUNT; tries++) {
-            int port = FIRST + Math.floorMod(next.getAndIncrement(), COUNT);
+        for (int attempt = 0; attempt < PORT_COUNT; attempt++) {
+            int port = FIRST_PORT + Math.floorMod(nextOffset.getAndIncrement(), PORT_COUNT);
             if (isFree(port)) {
                 return port;
             }
         }
-        throw new IllegalStateException("no free port from " + FIRST + " to " + (FIRST + COUNT - 1));
+        throw new IllegalStateException("no free port from " + FIRST_PORT + " to " + (FIRST_PORT + PORT_COUNT - 1));
     }
 
     private static boolean isFree(int port) {

@@ -30,13 +30,13 @@ final class ProcFiles {
     private static final int PARENT = 1;
     private static final int SESSION = 3;
     /** The first of four fields: user and system time of the process, then of the children that it has waited for. */
-    private static final int TIMES = 11;
-    private static final int START = 19;
+    private static final int CPU_TIMES = 11;
+    private static final int START_TIME = 19;
 
     private static final long KIB = 1_024;
 
     /** A process, with the CPU time of the process itself and of its reaped children. */
-    record Counted(long pid, long parent, long session, Duration cpuTime) {}
+    record ProcessStat(long pid, long parent, long session, Duration cpuTime) {}
 
     private ProcFiles() {}
 
@@ -51,7 +51,7 @@ final class ProcFiles {
 
     /** Returns the start time of a process in clock ticks since boot; empty if the process is gone or a zombie. */
     static Optional<Long> startTicks(long pid) {
-        return stat(pid).filter(fields -> !isDead(fields)).map(fields -> Long.parseLong(fields[START]));
+        return stat(pid).filter(fields -> !isDead(fields)).map(fields -> Long.parseLong(fields[START_TIME]));
     }
 
     /** Returns the nanoseconds since a time given in clock ticks since boot, with a resolution of 10 ms. */
@@ -62,29 +62,29 @@ final class ProcFiles {
     }
 
     /** Returns the live processes in a session whose environment marks them as part of the task. */
-    static List<Long> members(long session, String taskId) {
-        return counted().stream()
+    static List<Long> sessionMembers(long session, String taskId) {
+        return liveProcesses().stream()
                 .filter(process -> process.session() == session)
-                .map(Counted::pid)
+                .map(ProcessStat::pid)
                 .filter(pid -> ProcessEnvironment.of(PROC.resolve(Long.toString(pid)))
                         .contains(TASK_ID_VARIABLE + "=" + taskId))
                 .toList();
     }
 
     /** Returns all live processes. */
-    static List<Counted> counted() {
-        List<Counted> all = new ArrayList<>();
+    static List<ProcessStat> liveProcesses() {
+        List<ProcessStat> stats = new ArrayList<>();
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path process : processes) {
                 long pid = Long.parseLong(process.getFileName().toString());
-                stat(pid).filter(fields -> !isDead(fields)).ifPresent(fields -> all.add(new Counted(pid,
+                stat(pid).filter(fields -> !isDead(fields)).ifPresent(fields -> stats.add(new ProcessStat(pid,
                         Long.parseLong(fields[PARENT]), Long.parseLong(fields[SESSION]), Duration.ofNanos(NANOS_PER_TICK
-                                * Arrays.stream(fields, TIMES, TIMES + 4).mapToLong(Long::parseLong).sum()))));
+                                * Arrays.stream(fields, CPU_TIMES, CPU_TIMES + 4).mapToLong(Long::parseLong).sum()))));
             }
         } catch (IOException e) {
             throw new UncheckedIOException("can't read /proc", e);
         }
-        return all;
+        return stats;
     }
 
     /**
@@ -92,10 +92,10 @@ final class ProcFiles {
      * Falls back to the RSS if the kernel reports no PSS. Returns 0 if the process is gone.
      */
     static long memoryBytes(long pid) {
-        return size(pid, "smaps_rollup", "Pss:").or(() -> size(pid, "status", "VmRSS:")).orElse(0L);
+        return readSize(pid, "smaps_rollup", "Pss:").or(() -> readSize(pid, "status", "VmRSS:")).orElse(0L);
     }
 
-    private static Optional<Long> size(long pid, String file, String key) {
+    private static Optional<Long> readSize(long pid, String file, String key) {
         try {
             return Files.readAllLines(PROC.resolve(Long.toString(pid)).resolve(file), StandardCharsets.ISO_8859_1)
                     .stream()

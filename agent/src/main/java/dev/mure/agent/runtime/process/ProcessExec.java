@@ -30,14 +30,14 @@ import org.slf4j.LoggerFactory;
  */
 final class ProcessExec implements RunningCommand {
 
-    private static final int PART_BYTES = 1 << 15;
+    private static final int CHUNK_BYTES = 1 << 15;
     private static final String SCRIPT = "/usr/bin/script";
 
     private static final Logger log = LoggerFactory.getLogger(ProcessExec.class);
 
     /** Blocks until the task has exited. */
     @FunctionalInterface
-    interface TaskEnd {
+    interface TaskExit {
         void await() throws ContainerRuntimeException, InterruptedException;
     }
 
@@ -46,42 +46,42 @@ final class ProcessExec implements RunningCommand {
     private final BlockingQueue<TaskOutput> outputs = new SynchronousQueue<>();
     private final List<Thread> threads;
 
-    private ProcessExec(Process process, boolean terminal, TaskEnd task) {
+    private ProcessExec(Process process, boolean terminal, TaskExit taskExit) {
         this.process = process;
         this.terminal = terminal;
-        Thread errors = Thread.ofVirtual().name("exec-errors").start(() -> pass(process.getErrorStream(), true));
-        Thread output = Thread.ofVirtual().name("exec-output").start(() -> {
-            pass(process.getInputStream(), false);
-            end(errors);
+        Thread stderrThread = Thread.ofVirtual().name("exec-errors").start(() -> forwardOutput(process.getErrorStream(), true));
+        Thread stdoutThread = Thread.ofVirtual().name("exec-output").start(() -> {
+            forwardOutput(process.getInputStream(), false);
+            reportExit(stderrThread);
         });
-        threads = List.of(output, errors, Thread.ofVirtual().name("exec-task").start(() -> endWith(task)));
+        threads = List.of(stdoutThread, stderrThread, Thread.ofVirtual().name("exec-task").start(() -> killOnTaskExit(taskExit)));
     }
 
     /** Starts the command. If it cannot be started, the returned command exits immediately and outputs the reason. */
-    static RunningCommand start(TaskDirectory directory, List<String> detached, TaskCommand command, TaskEnd task)
+    static RunningCommand start(TaskDirectory directory, List<String> detachPrefix, TaskCommand command, TaskExit taskExit)
             throws ContainerRuntimeException {
         try {
             ProcessPlan plan = directory.plan().orElseThrow(() -> notRunning(directory));
             long pid = directory.command().filter(ProcessIdentity::isAlive).orElseThrow(() -> notRunning(directory)).pid();
-            return start(plan, environment(pid, command), detached, command, task);
+            return start(plan, environment(pid, command), detachPrefix, command, taskExit);
         } catch (IOException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "exec failed: " + e.getMessage(), e);
         }
     }
 
-    private static RunningCommand start(ProcessPlan plan, Map<String, String> environment, List<String> detached,
-            TaskCommand command, TaskEnd task) {
+    private static RunningCommand start(ProcessPlan plan, Map<String, String> environment, List<String> detachPrefix,
+            TaskCommand command, TaskExit taskExit) {
         try {
-            List<String> words = new ArrayList<>(detached);
-            words.addAll(words(plan, command));
-            ProcessBuilder builder = new ProcessBuilder(words)
+            List<String> argv = new ArrayList<>(detachPrefix);
+            argv.addAll(commandLine(plan, command));
+            ProcessBuilder builder = new ProcessBuilder(argv)
                     .directory(Path.of(plan.directory()).resolve(command.getDir()).toFile());
             if (!command.getInput()) {
                 builder.redirectInput(Path.of("/dev/null").toFile());
             }
             builder.environment().clear();
             builder.environment().putAll(environment);
-            return new ProcessExec(builder.start(), command.hasTerminal(), task);
+            return new ProcessExec(builder.start(), command.hasTerminal(), taskExit);
         } catch (ContainerRuntimeException e) {
             return new FailedCommand("exec failed: " + e.reason(), command.hasTerminal());
         } catch (IOException e) {
@@ -89,15 +89,15 @@ final class ProcessExec implements RunningCommand {
         }
     }
 
-    private static List<String> words(ProcessPlan plan, TaskCommand command) throws ContainerRuntimeException {
+    private static List<String> commandLine(ProcessPlan plan, TaskCommand command) throws ContainerRuntimeException {
         if (!command.getUser().isEmpty() && !command.getUser().equals(System.getProperty("user.name"))) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "user " + command.getUser()
                     + ": the process runtime runs commands as the agent's own user, "
                     + System.getProperty("user.name"));
         }
         return command.hasTerminal()
-                ? inTerminal(command)
-                : Stream.concat(Stream.of(plan.program(command.getCommandList()).toString()),
+                ? terminalCommandLine(command)
+                : Stream.concat(Stream.of(plan.resolveExecutable(command.getCommandList()).toString()),
                         command.getCommandList().stream().skip(1)).toList();
     }
 
@@ -122,7 +122,7 @@ final class ProcessExec implements RunningCommand {
                 "task " + directory.path().getFileName() + " is not running");
     }
 
-    private static List<String> inTerminal(TaskCommand command) throws ContainerRuntimeException {
+    private static List<String> terminalCommandLine(TaskCommand command) throws ContainerRuntimeException {
         if (!Files.isExecutable(Path.of(SCRIPT))) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "a terminal for a process needs the program " + SCRIPT + " (package bsdutils): go on without -t");
@@ -133,7 +133,7 @@ final class ProcessExec implements RunningCommand {
             line.append("stty rows ").append(size.getRows()).append(" cols ").append(size.getColumns()).append("; ");
         }
         line.append("exec");
-        command.getCommandList().forEach(word -> line.append(" '").append(word.replace("'", "'\\''")).append('\''));
+        command.getCommandList().forEach(argument -> line.append(" '").append(argument.replace("'", "'\\''")).append('\''));
         return List.of(SCRIPT, "-qefc", line.toString(), "/dev/null");
     }
 
@@ -146,12 +146,12 @@ final class ProcessExec implements RunningCommand {
         }
     }
 
-    private void pass(InputStream from, boolean error) {
-        byte[] part = new byte[PART_BYTES];
+    private void forwardOutput(InputStream source, boolean isStderr) {
+        byte[] chunk = new byte[CHUNK_BYTES];
         try {
-            for (int count = from.read(part); count >= 0; count = from.read(part)) {
-                ByteString data = ByteString.copyFrom(part, 0, count);
-                outputs.put(error
+            for (int count = source.read(chunk); count >= 0; count = source.read(chunk)) {
+                ByteString data = ByteString.copyFrom(chunk, 0, count);
+                outputs.put(isStderr
                         ? TaskOutput.newBuilder().setErrorData(data).build()
                         : TaskOutput.newBuilder().setData(data).build());
             }
@@ -162,9 +162,9 @@ final class ProcessExec implements RunningCommand {
         }
     }
 
-    private void end(Thread errors) {
+    private void reportExit(Thread stderrThread) {
         try {
-            errors.join();
+            stderrThread.join();
             outputs.put(TaskOutput.newBuilder().setExitCode(process.waitFor()).build());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -197,9 +197,9 @@ final class ProcessExec implements RunningCommand {
     /** Resizes the terminal of the process that `script` started. */
     private void resize(TerminalSize size) throws IOException, InterruptedException {
         for (ProcessHandle child : process.descendants().toList()) {
-            Path name = Path.of("/proc", Long.toString(child.pid()), "fd", "0");
-            if (Files.exists(name) && Files.readSymbolicLink(name).startsWith("/dev/pts")) {
-                int _ = new ProcessBuilder("stty", "-F", Files.readSymbolicLink(name).toString(), "rows",
+            Path stdinLink = Path.of("/proc", Long.toString(child.pid()), "fd", "0");
+            if (Files.exists(stdinLink) && Files.readSymbolicLink(stdinLink).startsWith("/dev/pts")) {
+                int _ = new ProcessBuilder("stty", "-F", Files.readSymbolicLink(stdinLink).toString(), "rows",
                         Integer.toString(size.getRows()), "cols", Integer.toString(size.getColumns()))
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -211,15 +211,15 @@ final class ProcessExec implements RunningCommand {
     }
 
     /** Kills the command when the task exits, as a container's exit kills every process in it. */
-    private void endWith(TaskEnd task) {
+    private void killOnTaskExit(TaskExit taskExit) {
         try {
             try {
-                task.await();
+                taskExit.await();
             } catch (ContainerRuntimeException e) {
                 log.debug("Nothing is left of the task", e);
             }
             if (process.isAlive()) {
-                Signals.toGroup("KILL", process.pid());
+                Signals.sendToGroup("KILL", process.pid());
             }
         } catch (IOException e) {
             log.warn("A command outlives its task: {}", e.getMessage());

@@ -12,22 +12,22 @@ record ProcessIdentity(long pid, long startTicks, String bootId) {
 
     /** Parses the line that the shim writes; empty if the line is incomplete. */
     static Optional<ProcessIdentity> parse(String text) {
-        String[] words = text.strip().split(" ", -1);
-        if (!text.endsWith("\n") || words.length != 3) {
+        String[] fields = text.strip().split(" ", -1);
+        if (!text.endsWith("\n") || fields.length != 3) {
             return Optional.empty();
         }
         try {
-            return Optional.of(new ProcessIdentity(Long.parseLong(words[0]), Long.parseLong(words[1]), words[2]));
+            return Optional.of(new ProcessIdentity(Long.parseLong(fields[0]), Long.parseLong(fields[1]), fields[2]));
         } catch (NumberFormatException e) {
             return Optional.empty();
         }
     }
 
-    boolean isOfThisBoot() {
+    boolean isFromCurrentBoot() {
         return bootId.equals(ProcFiles.bootId());
     }
 
     boolean isAlive() {
-        return isOfThisBoot() && ProcFiles.startTicks(pid).filter(ticks -> ticks == startTicks).isPresent();
+        return isFromCurrentBoot() && ProcFiles.startTicks(pid).filter(ticks -> ticks == startTicks).isPresent();
     }
 }

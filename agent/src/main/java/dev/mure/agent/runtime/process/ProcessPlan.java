@@ -35,8 +35,8 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         HealthCheck health, List<DirectPort> ports, Map<Integer, Integer> endpoints,
         List<String> limits) {
 
-    static final String NODE_ID = "MURE_NODE_ID";
-    static final String TASK_DIRECTORY = "MURE_TASK_DIR";
+    static final String NODE_ID_VARIABLE = "MURE_NODE_ID";
+    static final String TASK_DIRECTORY_VARIABLE = "MURE_TASK_DIR";
 
     private static final Pattern SIGNAL = Pattern.compile("(?:SIG)?([A-Z][A-Z0-9+-]{1,10}|[1-9][0-9]?)");
 
@@ -69,17 +69,17 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
      * @param freePort supplies an unused port
      */
     static ProcessPlan of(NodeScope scope, ContainerRequest request, ImageConfig image, Path taskDirectory,
-            IntSupplier free) throws ContainerRuntimeException {
+            IntSupplier freePort) throws ContainerRuntimeException {
         ContainerSpec spec = request.spec();
         if (!spec.getUser().isEmpty() && !spec.getUser().equals(System.getProperty("user.name"))) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "user " + spec.getUser()
                     + ": the process runtime runs tasks as the agent's own user, " + System.getProperty("user.name"));
         }
-        Map<String, String> asked = new LinkedHashMap<>();
-        putAll(asked, spec.getEnvList());
+        Map<String, String> userEnv = new LinkedHashMap<>();
+        putAll(userEnv, spec.getEnvList());
         EndpointPorts endpoints = EndpointPorts
-                .choose(request.endpointPorts().stream().map(IngressPort::getTargetPort).distinct().toList(), asked,
-                        free);
+                .choose(request.endpointPorts().stream().map(IngressPort::getTargetPort).distinct().toList(), userEnv,
+                        freePort);
         return new ProcessPlan(scope.clusterId(), scope.nodeId(), request.taskId(), request.serviceName(),
                 request.revision(), request.slot(), spec.getImage(), command(spec, image),
                 environment(scope, request, image, taskDirectory, endpoints.variables()), directory(spec, image),
@@ -93,20 +93,20 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
     }
 
     /** Returns a copy with additional environment variables. */
-    ProcessPlan with(Map<String, String> variables) {
+    ProcessPlan withVariables(Map<String, String> variables) {
         if (variables.isEmpty()) {
             return this;
         }
-        Map<String, String> more = new LinkedHashMap<>(environment);
-        more.putAll(variables);
-        return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, more, directory,
+        Map<String, String> merged = new LinkedHashMap<>(environment);
+        merged.putAll(variables);
+        return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, merged, directory,
                 stopSignal, health, ports, endpoints, limits);
     }
 
     /** Returns a copy with the command prefix that applies limits. */
-    ProcessPlan within(List<String> words) {
+    ProcessPlan withLimits(List<String> argv) {
         return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, environment,
-                directory, stopSignal, health, ports, endpoints, words);
+                directory, stopSignal, health, ports, endpoints, argv);
     }
 
     /**
@@ -126,11 +126,11 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
      * Returns true if the task belongs to the node. A task with a lost plan always does, because only one node at a
      * time uses a tasks directory.
      */
-    boolean isOf(NodeScope scope) {
+    boolean belongsTo(NodeScope scope) {
         return isLost() || scope.equals(new NodeScope(clusterId, nodeId));
     }
 
-    Path folder() {
+    Path workingDirectory() {
         return Path.of(directory);
     }
 
@@ -140,36 +140,36 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
      * @throws ContainerRuntimeException APPLICATION, with the message of a container engine, if there is no such
      *     executable
      */
-    Path program(List<String> words) throws ContainerRuntimeException {
-        String name = words.getFirst();
-        if (!Files.isDirectory(folder())) {
-            throw refused("chdir to cwd (\"" + directory + "\"): no such directory");
+    Path resolveExecutable(List<String> argv) throws ContainerRuntimeException {
+        String name = argv.getFirst();
+        if (!Files.isDirectory(workingDirectory())) {
+            throw applicationError("chdir to cwd (\"" + directory + "\"): no such directory");
         }
         if (name.contains("/")) {
-            Path file = folder().resolve(name);
+            Path file = workingDirectory().resolve(name);
             if (!Files.exists(file)) {
-                throw refused("exec: \"" + name + "\": stat " + name + ": no such file or directory");
+                throw applicationError("exec: \"" + name + "\": stat " + name + ": no such file or directory");
             }
-            if (!isProgram(file)) {
-                throw refused("exec: \"" + name + "\": permission denied");
+            if (!isExecutable(file)) {
+                throw applicationError("exec: \"" + name + "\": permission denied");
             }
             return file;
         }
         for (String directory : environment.getOrDefault("PATH", "").split(":", -1)) {
-            Path file = folder().resolve(directory).resolve(name);
-            if (isProgram(file)) {
+            Path file = workingDirectory().resolve(directory).resolve(name);
+            if (isExecutable(file)) {
                 return file;
             }
         }
-        throw refused("exec: \"" + name + "\": executable file not found in $PATH");
+        throw applicationError("exec: \"" + name + "\": executable file not found in $PATH");
     }
 
-    private static boolean isProgram(Path file) {
+    private static boolean isExecutable(Path file) {
         return Files.isRegularFile(file) && Files.isExecutable(file);
     }
 
-    private static ContainerRuntimeException refused(String why) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, why);
+    private static ContainerRuntimeException applicationError(String reason) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, reason);
     }
 
     /**
@@ -198,9 +198,9 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         if (!request.spec().getHostname().isEmpty()) {
             environment.put("HOSTNAME", request.spec().getHostname());
         }
-        environment.put(NODE_ID, scope.nodeId());
+        environment.put(NODE_ID_VARIABLE, scope.nodeId());
         environment.put("MURE_SERVICE_NAME", request.serviceName());
-        environment.put(TASK_DIRECTORY, taskDirectory.toString());
+        environment.put(TASK_DIRECTORY_VARIABLE, taskDirectory.toString());
         environment.put("MURE_TASK_SLOT", Integer.toString(request.slot()));
         putAll(environment, image.env());
         environment.putAll(ports);
@@ -222,18 +222,18 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
     }
 
     private static String directory(ContainerSpec spec, ImageConfig image) {
-        String wanted = spec.getDir().isEmpty() ? image.workingDir() : spec.getDir();
-        return image.folder().resolve(wanted).normalize().toString();
+        String configured = spec.getDir().isEmpty() ? image.workingDir() : spec.getDir();
+        return image.folder().resolve(configured).normalize().toString();
     }
 
     private static String stopSignal(ContainerSpec spec, ImageConfig image) throws ContainerRuntimeException {
-        String wanted = spec.getStopSignal().isEmpty() ? image.stopSignal() : spec.getStopSignal();
-        if (wanted.isEmpty()) {
+        String configured = spec.getStopSignal().isEmpty() ? image.stopSignal() : spec.getStopSignal();
+        if (configured.isEmpty()) {
             return "TERM";
         }
-        var matcher = SIGNAL.matcher(wanted.toUpperCase(Locale.ROOT));
+        var matcher = SIGNAL.matcher(configured.toUpperCase(Locale.ROOT));
         if (!matcher.matches()) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "Invalid signal: " + wanted);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "Invalid signal: " + configured);
         }
         return matcher.group(1);
     }

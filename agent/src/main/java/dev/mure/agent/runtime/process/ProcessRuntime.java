@@ -51,27 +51,27 @@ public final class ProcessRuntime implements ContainerRuntime {
     private static final Logger log = LoggerFactory.getLogger(ProcessRuntime.class);
 
     /** Includes container.init, because the host's init fills that role. */
-    private static final Set<String> HONOURED = Set.of("container.image", "container.command", "container.args",
+    private static final Set<String> SUPPORTED_FIELDS = Set.of("container.image", "container.command", "container.args",
             "container.env", "container.dir", "container.user", "container.init", "container.stop_signal",
             "container.stop_grace_period", "container.health", "container.secrets", "container.configs",
             KernelLimits.ULIMITS, KernelLimits.OOM_SCORE);
     /** Plain processes share the host's network, so they cannot be isolated from it. */
     private static final String NO_NETWORK = "networks.target=none";
-    private static final Duration KILL_LIMIT = Duration.ofSeconds(10);
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
     /** An adopted process is not a child of this agent, so its exit has to be polled. */
-    private static final Duration ADOPTED_LOOK = Duration.ofMillis(50);
-    private static final Duration COMMAND_LOOK = Duration.ofMillis(5);
-    private static final int COMMAND_LOOKS = 400;
+    private static final Duration ADOPTED_POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration COMMAND_POLL_INTERVAL = Duration.ofMillis(5);
+    private static final int MAX_COMMAND_POLLS = 400;
     /** Used for tasks of other nodes, because a task's own stop grace period is not persisted. */
     private static final Duration NEIGHBOUR_GRACE = Duration.ofSeconds(10);
 
-    private final Path images;
-    private final Path directories;
+    private final Path imagesDirectory;
+    private final Path tasksDirectory;
     private final Shim shim;
     private final String version;
     /** The command prefix that runs a command in its own session, detached from the agent. */
-    private final List<String> detached;
-    private final Optional<TaskFileMounts> memory;
+    private final List<String> detachPrefix;
+    private final Optional<TaskFileMounts> fileMounts;
     private final TaskOutputs logs;
     private final PortAllocator ports = new PortAllocator();
     private final KernelLimits limits = KernelLimits.ofSystem();
@@ -87,8 +87,8 @@ public final class ProcessRuntime implements ContainerRuntime {
      * @param tasksDirectory the parent of the task directories; only one runtime at a time may use it
      * @param version the version of Mure
      */
-    public ProcessRuntime(Path images, Path directories, String version) throws IOException {
-        this(images, directories, version, Optional.empty());
+    public ProcessRuntime(Path imagesDirectory, Path tasksDirectory, String version) throws IOException {
+        this(imagesDirectory, tasksDirectory, version, Optional.empty());
     }
 
     /**
@@ -96,33 +96,33 @@ public final class ProcessRuntime implements ContainerRuntime {
      *
      * @param fileMounts if empty, tasks with secrets or configs are rejected
      */
-    public ProcessRuntime(Path images, Path directories, String version, Optional<TaskFileMounts> memory) throws IOException {
-        this.memory = memory;
-        this.images = images.toAbsolutePath();
-        this.directories = directories.toAbsolutePath();
+    public ProcessRuntime(Path imagesDirectory, Path tasksDirectory, String version, Optional<TaskFileMounts> fileMounts) throws IOException {
+        this.fileMounts = fileMounts;
+        this.imagesDirectory = imagesDirectory.toAbsolutePath();
+        this.tasksDirectory = tasksDirectory.toAbsolutePath();
         this.version = version;
-        this.detached = SystemPrograms.detached();
-        Files.createDirectories(this.directories);
-        this.shim = Shim.in(this.directories, detached);
+        this.detachPrefix = SystemPrograms.detachPrefix();
+        Files.createDirectories(this.tasksDirectory);
+        this.shim = Shim.in(this.tasksDirectory, detachPrefix);
         deleteUnfinished();
-        this.logs = TaskOutputs.keep(this.directories);
+        this.logs = TaskOutputs.start(this.tasksDirectory);
     }
 
     @Override
     public RuntimeDescription describe() {
-        SpecSupport support = SpecSupport.honouring(HONOURED).without(limits.missing()).without(NO_NETWORK);
+        SpecSupport support = SpecSupport.honouring(SUPPORTED_FIELDS).without(limits.unsupportedFields()).without(NO_NETWORK);
         return new RuntimeDescription("process", version,
-                memory.isPresent() ? support : support.without("container.secrets", "container.configs"), true);
+                fileMounts.isPresent() ? support : support.without("container.secrets", "container.configs"), true);
     }
 
     @Override
-    public UsageSample measure(List<ContainerRef> containers, Duration limit) {
-        return ProcessUsage.read(this, containers, limit);
+    public UsageSample sampleUsage(List<ContainerRef> containers, Duration timeout) {
+        return ProcessUsage.read(this, containers, timeout);
     }
 
     @Override
     public TaskAccess access() {
-        return new ProcessTaskAccess(this, detached);
+        return new ProcessTaskAccess(this, detachPrefix);
     }
 
     ContainerState state(ContainerRef container) throws ContainerRuntimeException {
@@ -135,25 +135,25 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<ExistingContainer> inventory(NodeScope scope) throws ContainerRuntimeException {
-        List<ExistingContainer> held = new ArrayList<>();
-        try (var entries = Files.newDirectoryStream(directories)) {
+    public List<ExistingContainer> listContainers(NodeScope scope) throws ContainerRuntimeException {
+        List<ExistingContainer> containers = new ArrayList<>();
+        try (var entries = Files.newDirectoryStream(tasksDirectory)) {
             for (Path entry : entries) {
-                if (TaskDirectory.isOne(entry)) {
-                    find(scope, entry.getFileName().toString()).ifPresent(held::add);
+                if (TaskDirectory.isTaskDirectory(entry)) {
+                    find(scope, entry.getFileName().toString()).ifPresent(containers::add);
                 }
             }
         } catch (IOException e) {
-            throw trouble(directories, e);
+            throw infrastructureError(tasksDirectory, e);
         }
-        if (memory.isPresent()) {
+        if (fileMounts.isPresent()) {
             try {
-                memory.get().sweep(held.stream().map(found -> found.container().taskId()).toList());
+                fileMounts.get().sweep(containers.stream().map(found -> found.container().taskId()).toList());
             } catch (IOException | UncheckedIOException e) {
-                throw trouble(memory.get().root(), e);
+                throw infrastructureError(fileMounts.get().root(), e);
             }
         }
-        return held;
+        return containers;
     }
 
     /**
@@ -161,38 +161,38 @@ public final class ProcessRuntime implements ContainerRuntime {
      * directory.
      */
     @Override
-    public List<NeighbourContainer> neighbours(NodeScope own) throws ContainerRuntimeException {
+    public List<NeighbourContainer> listNeighbours(NodeScope own) throws ContainerRuntimeException {
         List<NeighbourContainer> found = new ArrayList<>();
-        try (var entries = Files.newDirectoryStream(directories, TaskDirectory::isOne)) {
+        try (var entries = Files.newDirectoryStream(tasksDirectory, TaskDirectory::isTaskDirectory)) {
             for (Path entry : entries) {
                 new TaskDirectory(entry).plan()
-                        .filter(plan -> !plan.isOf(own) && plan.clusterId().equals(own.clusterId()))
+                        .filter(plan -> !plan.belongsTo(own) && plan.clusterId().equals(own.clusterId()))
                         .map(plan -> new NeighbourContainer(plan.nodeId(),
                                 new ContainerRef(plan.taskId(), plan.taskId()), SlotKey.getDefaultInstance(),
                                 List.of()))
                         .ifPresent(found::add);
             }
-            OrphanedProcesses.find().stream().filter(stray -> !stray.nodeId().equals(own.nodeId())).forEach(found::add);
+            OrphanedProcesses.find().stream().filter(orphan -> !orphan.nodeId().equals(own.nodeId())).forEach(found::add);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directories, e);
+            throw infrastructureError(tasksDirectory, e);
         }
         return found;
     }
 
     @Override
-    public void clear(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
+    public void removeNeighbour(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
         stop(container.container(), NEIGHBOUR_GRACE);
         remove(container.container());
         try {
-            OrphanedProcesses.end(container.container().taskId(), NEIGHBOUR_GRACE);
+            OrphanedProcesses.stop(container.container().taskId(), NEIGHBOUR_GRACE);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directories, e);
+            throw infrastructureError(tasksDirectory, e);
         }
     }
 
     /** Plain processes have no volumes. */
     @Override
-    public List<String> volumes() {
+    public List<String> listVolumes() {
         return List.of();
     }
 
@@ -200,41 +200,41 @@ public final class ProcessRuntime implements ContainerRuntime {
     public Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException {
         TaskDirectory directory = directory(taskId);
         try {
-            Optional<ProcessPlan> plan = directory.plan().filter(found -> found.isOf(scope));
-            return plan.isPresent() ? Optional.of(held(directory, plan.get())) : Optional.empty();
+            Optional<ProcessPlan> plan = directory.plan().filter(found -> found.belongsTo(scope));
+            return plan.isPresent() ? Optional.of(toExistingContainer(directory, plan.get())) : Optional.empty();
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
     @Override
-    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> onRegistryWait)
             throws ContainerRuntimeException {
         TaskDirectory directory = directory(request.taskId());
         try {
             if (!directory.exists()) {
-                ImageConfig image = ImageConfig.load(images, request.spec().getImage());
-                ProcessSecrets credentials = ProcessSecrets.of(request.files());
+                ImageConfig image = ImageConfig.load(imagesDirectory, request.spec().getImage());
+                ProcessSecrets secrets = ProcessSecrets.of(request.files());
                 directory.create(ProcessPlan.of(scope, request, image, directory.path(), ports::next)
-                        .with(credentials.entries().isEmpty()
+                        .withVariables(secrets.entries().isEmpty()
                                 ? Map.of()
-                                : Map.of(ProcessSecrets.DIRECTORY,
-                                        memory(request.files()).of(request.taskId()).toString()))
-                        .within(limits.words(request.spec())));
+                                : Map.of(ProcessSecrets.DIRECTORY_VARIABLE,
+                                        requireFileMounts(request.files()).directoryOf(request.taskId()).toString()))
+                        .withLimits(limits.commandPrefix(request.spec())));
                 ResourceAmounts amounts = request.task().getResources().getLimits();
                 if (amounts.getNanoCpus() > 0 || amounts.getMemoryBytes() > 0) {
                     log.info("Task {}: its limits are not enforced, since plain processes are not confined",
                             request.taskId());
                 }
             }
-            return held(directory, plan(directory));
+            return toExistingContainer(directory, requirePlan(directory));
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
-    private TaskFileMounts memory(List<TaskFile> files) throws ContainerRuntimeException {
-        return memory.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+    private TaskFileMounts requireFileMounts(List<TaskFile> files) throws ContainerRuntimeException {
+        return fileMounts.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 files.getFirst()
                         + ": this machine has no directory in memory (/run, /dev/shm) that the agent may write to"));
     }
@@ -244,19 +244,19 @@ public final class ProcessRuntime implements ContainerRuntime {
             throws ContainerRuntimeException {
         TaskDirectory directory = directory(container.taskId());
         try {
-            ProcessPlan plan = plan(directory);
+            ProcessPlan plan = requirePlan(directory);
             return Optional.ofNullable(plan.endpoints().get(port))
                     .or(() -> plan.ports().stream().filter(own -> own.target() == port).map(DirectPort::published)
                             .findFirst())
                     .map(own -> new InetSocketAddress(InetAddress.getLoopbackAddress(), own));
         } catch (IOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
     /** Images are local directories, so there is no digest to resolve. */
     @Override
-    public Optional<String> lookUpImage(String image, Optional<StoredLogin> login, Duration limit) {
+    public Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration timeout) {
         return Optional.empty();
     }
 
@@ -265,23 +265,23 @@ public final class ProcessRuntime implements ContainerRuntime {
             throws ContainerRuntimeException, InterruptedException {
         TaskDirectory directory = directory(container.taskId());
         try {
-            ProcessPlan plan = plan(directory);
+            ProcessPlan plan = requirePlan(directory);
             if (directory.state() instanceof ContainerState.Created) {
-                Path program = program(plan);
-                ProcessSecrets credentials = ProcessSecrets.of(files);
-                if (!credentials.entries().isEmpty()) {
-                    memory(files).write(container.taskId(), credentials.entries());
+                Path executable = resolveExecutable(plan);
+                ProcessSecrets secrets = ProcessSecrets.of(files);
+                if (!secrets.entries().isEmpty()) {
+                    requireFileMounts(files).write(container.taskId(), secrets.entries());
                 }
-                Process process = shim.launch(directory, plan.with(credentials.variables()), program);
+                Process process = shim.launch(directory, plan.withVariables(secrets.variables()), executable);
                 children.put(container.taskId(), process);
                 var _ = process.onExit().thenRun(() -> children.remove(container.taskId(), process));
                 Shim.awaitStarted(process, container.taskId());
             }
             if (directory.shim().isEmpty()) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                        "starting container failed: the shim did not start" + lastWords(directory));
+                        "starting container failed: the shim did not start" + lastOutputSuffix(directory));
             }
-            return held(directory, plan);
+            return toExistingContainer(directory, plan);
         } catch (IOException | UncheckedIOException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "starting container failed: " + e.getMessage(),
                     e);
@@ -292,16 +292,16 @@ public final class ProcessRuntime implements ContainerRuntime {
     public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         TaskDirectory directory = directory(container.taskId());
         try {
-            while (runs(directory)) {
+            while (isRunning(directory)) {
                 awaitEnd(container.taskId(), directory, Duration.ofDays(1));
             }
-            ContainerState end = directory.state();
-            if (end instanceof ContainerState.Lost) {
-                killRemains(container.taskId(), directory);
+            ContainerState finalState = directory.state();
+            if (finalState instanceof ContainerState.Lost) {
+                killLeftovers(container.taskId(), directory);
             }
-            return end;
+            return finalState;
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
@@ -310,16 +310,16 @@ public final class ProcessRuntime implements ContainerRuntime {
             throws ContainerRuntimeException, InterruptedException {
         TaskDirectory directory = directory(container.taskId());
         try {
-            ProcessPlan plan = plan(directory);
+            ProcessPlan plan = requirePlan(directory);
             if (plan.health().isNone()) {
                 var _ = await(container);
                 return Optional.empty();
             }
-            HealthMonitor fresh = new HealthMonitor(directory, plan, detached);
-            HealthMonitor known = monitors.putIfAbsent(container.taskId(), fresh);
-            return (known == null ? fresh : known).await(seen);
+            HealthMonitor created = new HealthMonitor(directory, plan, detachPrefix);
+            HealthMonitor existing = monitors.putIfAbsent(container.taskId(), created);
+            return (existing == null ? created : existing).await(seen);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
@@ -342,7 +342,7 @@ public final class ProcessRuntime implements ContainerRuntime {
             return directory.plan()
                     .map(plan -> new OpenConnections(Path.of("/proc/self/net"), plan.endpoints()::containsValue));
         } catch (IOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
@@ -350,21 +350,21 @@ public final class ProcessRuntime implements ContainerRuntime {
     public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
         TaskDirectory directory = directory(container.taskId());
         try {
-            if (runs(directory) && !grace.isZero()) {
-                signal(directory, plan(directory).stopSignal());
+            if (isRunning(directory) && !grace.isZero()) {
+                signal(directory, requirePlan(directory).stopSignal());
                 awaitEnd(container.taskId(), directory, grace);
             }
-            if (runs(directory)) {
+            if (isRunning(directory)) {
                 signal(directory, "KILL");
-                awaitEnd(container.taskId(), directory, KILL_LIMIT);
+                awaitEnd(container.taskId(), directory, KILL_TIMEOUT);
             }
-            if (runs(directory)) {
+            if (isRunning(directory)) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
                         "task " + container.taskId() + " does not end after SIGKILL");
             }
-            killRemains(container.taskId(), directory);
+            killLeftovers(container.taskId(), directory);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
@@ -374,13 +374,13 @@ public final class ProcessRuntime implements ContainerRuntime {
         TaskDirectory directory = directory(container.taskId());
         monitors.remove(container.taskId());
         try {
-            if (memory.isPresent()) {
-                memory.get().delete(container.taskId());
+            if (fileMounts.isPresent()) {
+                fileMounts.get().delete(container.taskId());
             }
             directory.delete();
-            logs.forget(directory);
+            logs.remove(directory);
         } catch (IOException | UncheckedIOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
@@ -396,104 +396,104 @@ public final class ProcessRuntime implements ContainerRuntime {
         try {
             return directory.output().tail(lines);
         } catch (IOException e) {
-            throw trouble(directory.path(), e);
+            throw infrastructureError(directory.path(), e);
         }
     }
 
     @Override
     public void close() {
         logs.close();
-        memory.ifPresent(TaskFileMounts::close);
+        fileMounts.ifPresent(TaskFileMounts::close);
     }
 
     TaskDirectory directory(String taskId) throws ContainerRuntimeException {
-        return TaskDirectory.of(directories, taskId);
+        return TaskDirectory.of(tasksDirectory, taskId);
     }
 
-    private ExistingContainer held(TaskDirectory directory, ProcessPlan plan) throws IOException {
+    private ExistingContainer toExistingContainer(TaskDirectory directory, ProcessPlan plan) throws IOException {
         ContainerState state = directory.state();
         HealthMonitor monitor = monitors.get(plan.taskId());
         ContainerHealth health = monitor == null ? directory.health(plan.health()) : monitor.health();
         return new ExistingContainer(new ContainerRef(plan.taskId(), plan.taskId()), state, health, Optional.empty(),
                 state instanceof ContainerState.Running
-                        ? plan.ports().stream().map(DirectPort::config).toList()
+                        ? plan.ports().stream().map(DirectPort::toPortConfig).toList()
                         : List.of());
     }
 
-    private static Path program(ProcessPlan plan) throws ContainerRuntimeException {
+    private static Path resolveExecutable(ProcessPlan plan) throws ContainerRuntimeException {
         try {
-            return plan.program(plan.command());
+            return plan.resolveExecutable(plan.command());
         } catch (ContainerRuntimeException e) {
             throw new ContainerRuntimeException(e.kind(), "starting container failed: " + e.reason(), e);
         }
     }
 
-    private static ProcessPlan plan(TaskDirectory directory) throws IOException, ContainerRuntimeException {
+    private static ProcessPlan requirePlan(TaskDirectory directory) throws IOException, ContainerRuntimeException {
         return directory.plan()
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
                         "No such container: " + directory.path().getFileName()));
     }
 
-    private String lastWords(TaskDirectory directory) throws IOException {
+    private String lastOutputSuffix(TaskDirectory directory) throws IOException {
         List<String> lines = directory.output().tail(1);
         return lines.isEmpty() ? "" : ": " + lines.getFirst();
     }
 
     /** Blocks until the task's process has exited or the timeout has expired. */
-    private void awaitEnd(String taskId, TaskDirectory directory, Duration limit) throws IOException, InterruptedException {
+    private void awaitEnd(String taskId, TaskDirectory directory, Duration timeout) throws IOException, InterruptedException {
         Process child = children.get(taskId);
         if (child != null) {
             try {
-                child.onExit().get(limit.toNanos(), TimeUnit.NANOSECONDS);
+                child.onExit().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             } catch (TimeoutException e) {
-                log.debug("Task {} still runs after {}", taskId, limit);
+                log.debug("Task {} still runs after {}", taskId, timeout);
             } catch (ExecutionException e) {
                 throw new IllegalStateException(e);
             }
             return;
         }
-        Deadline deadline = Deadline.in(limit);
-        while (!deadline.isOver() && runs(directory)) {
-            Thread.sleep(ADOPTED_LOOK);
+        Deadline deadline = Deadline.after(timeout);
+        while (!deadline.isExpired() && isRunning(directory)) {
+            Thread.sleep(ADOPTED_POLL_INTERVAL);
         }
     }
 
-    private static boolean runs(TaskDirectory directory) {
+    private static boolean isRunning(TaskDirectory directory) {
         return directory.state() instanceof ContainerState.Running;
     }
 
     /** Signals the command's process group, which includes every descendant that has not left the group. */
     private static void signal(TaskDirectory directory, String signal) throws IOException, InterruptedException {
         // A shim that an agent launched just before exiting may not have started the command yet.
-        for (int looks = 0; directory.command().isEmpty() && runs(directory) && looks < COMMAND_LOOKS; looks++) {
-            Thread.sleep(COMMAND_LOOK);
+        for (int polls = 0; directory.command().isEmpty() && isRunning(directory) && polls < MAX_COMMAND_POLLS; polls++) {
+            Thread.sleep(COMMAND_POLL_INTERVAL);
         }
         Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isAlive);
         if (command.isPresent()) {
-            Signals.toGroup(signal, command.get().pid());
+            Signals.sendToGroup(signal, command.get().pid());
         }
     }
 
     /** Kills the processes that survive when their shim is killed. */
-    private static void killRemains(String taskId, TaskDirectory directory) throws IOException, InterruptedException {
-        Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isOfThisBoot);
-        if (command.isPresent() && !runs(directory)) {
-            for (long pid : ProcFiles.members(command.get().pid(), taskId)) {
-                Signals.toProcess("KILL", pid);
+    private static void killLeftovers(String taskId, TaskDirectory directory) throws IOException, InterruptedException {
+        Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isFromCurrentBoot);
+        if (command.isPresent() && !isRunning(directory)) {
+            for (long pid : ProcFiles.sessionMembers(command.get().pid(), taskId)) {
+                Signals.sendToProcess("KILL", pid);
             }
         }
     }
 
     /** Deletes the task directories that an earlier agent was creating or removing when it was killed. */
     private void deleteUnfinished() throws IOException {
-        try (var entries = Files.newDirectoryStream(directories, ".*")) {
+        try (var entries = Files.newDirectoryStream(tasksDirectory, ".*")) {
             for (Path entry : entries) {
                 TaskDirectory.delete(entry);
             }
         }
     }
 
-    private static ContainerRuntimeException trouble(Path path, Exception e) {
+    private static ContainerRuntimeException infrastructureError(Path path, Exception e) {
         return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, path + ": " + e.getMessage(), e);
     }
 }

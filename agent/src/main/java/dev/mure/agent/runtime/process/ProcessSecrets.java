@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, String> variables) {
 
-    static final String DIRECTORY = "CREDENTIALS_DIRECTORY";
+    static final String DIRECTORY_VARIABLE = "CREDENTIALS_DIRECTORY";
 
     static ProcessSecrets of(List<TaskFile> files) throws ContainerRuntimeException {
         Map<String, TaskFileMounts.Entry> entries = new LinkedHashMap<>();
@@ -27,36 +27,36 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
             if (file.target().isPresent()) {
                 FileTarget target = file.target().get();
                 if (target.getName().startsWith("/")) {
-                    throw refused(
+                    throw applicationError(
                             file + ": target " + target.getName() + " is not possible for a plain process, which finds"
-                                    + " it in $" + DIRECTORY + ": use a name without '/' at its beginning");
+                                    + " it in $" + DIRECTORY_VARIABLE + ": use a name without '/' at its beginning");
                 }
                 // No owner or group is set: changing them needs privileges, and other users cannot enter the directory.
                 TaskFileMounts.Entry entry =
                         new TaskFileMounts.Entry(file.content(), Optional.empty(), Optional.empty(), target.getMode());
                 if (entries.put(target.getName(), entry) != null) {
-                    throw refused(file + ": another file is called " + target.getName() + " in $" + DIRECTORY
+                    throw applicationError(file + ": another file is called " + target.getName() + " in $" + DIRECTORY_VARIABLE
                             + ": use another target");
                 }
             }
             if (!file.env().isEmpty()) {
-                variables.put(file.env(), text(file));
+                variables.put(file.env(), variableValue(file));
             }
         }
         return new ProcessSecrets(entries, variables);
     }
 
     /** Returns the content as a variable value, without the trailing line breaks that files usually have. */
-    private static String text(TaskFile file) throws ContainerRuntimeException {
+    private static String variableValue(TaskFile file) throws ContainerRuntimeException {
         String text = file.content().toStringUtf8();
         if (!file.content().isValidUtf8() || text.indexOf('\0') >= 0) {
-            throw refused(file + " is no text, so it can't be the variable " + file.env() + ": use it as a file");
+            throw applicationError(file + " is no text, so it can't be the variable " + file.env() + ": use it as a file");
         }
         return text.replaceFirst("[\r\n]+$", "");
     }
 
-    private static ContainerRuntimeException refused(String why) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, why);
+    private static ContainerRuntimeException applicationError(String reason) {
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, reason);
     }
 
     /** Omits the secret content. */

@@ -20,18 +20,18 @@ import java.util.List;
 import java.util.Optional;
 
 /** Provides logs and exec for tasks of the process runtime. */
-record ProcessTaskAccess(ProcessRuntime runtime, List<String> detached) implements TaskAccess {
+record ProcessTaskAccess(ProcessRuntime runtime, List<String> detachPrefix) implements TaskAccess {
 
     /** Applies while a client follows the log. */
-    private static final Duration LOOK = Duration.ofMillis(100);
-    private static final int PART_BYTES = 1 << 14;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final int CHUNK_BYTES = 1 << 14;
 
     @Override
     public void readLog(ContainerRef container, LogPart part, LogSink sink)
             throws ContainerRuntimeException, IOException, InterruptedException {
         LogRange range = part.getRange();
         TaskLog log = runtime.log(container);
-        boolean runs = look(container, log);
+        boolean active = poll(container, log);
         Instant now = Instant.now();
         Instant since =
                 range.hasSince() && !part.hasAfter() ? LogCursor.instant(range.getSince()) : Instant.EPOCH;
@@ -39,70 +39,70 @@ record ProcessTaskAccess(ProcessRuntime runtime, List<String> detached) implemen
         if (part.hasAfter()) {
             from = Optional.of(part.getAfter());
         } else if (range.hasTail()) {
-            from = beforeLast(log, range.getTail());
+            from = tailPosition(log, range.getTail());
         }
         LogCursor cursor = LogCursor.at(from, since);
         TaskLog.Reader reader = log.new Reader();
-        sendNews(reader, cursor, sink);
-        if (!cursor.isThere() && part.getAfter().getNumber() > 0) {
+        sendNewLines(reader, cursor, sink);
+        if (!cursor.hasReachedStart() && part.getAfter().getNumber() > 0) {
             // The requested position has been rotated away, so all remaining lines are newer.
             cursor = LogCursor.at(Optional.empty(), since);
             reader = log.new Reader();
-            sendNews(reader, cursor, sink);
+            sendNewLines(reader, cursor, sink);
         }
         if (!range.getFollow()) {
-            pass(cursor.rest(), sink);
+            send(cursor.flush(), sink);
         }
-        sink.take(cursor.caughtUp(now));
-        while (range.getFollow() && runs) {
-            Thread.sleep(LOOK);
-            runs = look(container, log);
-            sendNews(reader, cursor, sink);
+        sink.accept(cursor.caughtUp(now));
+        while (range.getFollow() && active) {
+            Thread.sleep(POLL_INTERVAL);
+            active = poll(container, log);
+            sendNewLines(reader, cursor, sink);
         }
-        pass(cursor.rest(), sink);
+        send(cursor.flush(), sink);
     }
 
-    private static void pass(List<LogLine> lines, LogSink sink) throws IOException, InterruptedException {
+    private static void send(List<LogLine> lines, LogSink sink) throws IOException, InterruptedException {
         if (!lines.isEmpty()) {
-            sink.take(LogLines.newBuilder().addAllLines(lines).build());
+            sink.accept(LogLines.newBuilder().addAllLines(lines).build());
         }
     }
 
-    private static Optional<LogPosition> beforeLast(TaskLog log, int lines) throws IOException {
+    private static Optional<LogPosition> tailPosition(TaskLog log, int lines) throws IOException {
         LogTail tail = new LogTail(lines);
         TaskLog.Reader reader = log.new Reader();
-        for (List<LogLine> part = reader.next(PART_BYTES); !part.isEmpty(); part = reader.next(PART_BYTES)) {
+        for (List<LogLine> part = reader.next(CHUNK_BYTES); !part.isEmpty(); part = reader.next(CHUNK_BYTES)) {
             part.forEach(tail::next);
         }
-        return tail.place();
+        return tail.startPosition();
     }
 
     /** Indexes new output, and returns true if the task is running or has yet to start. */
-    private boolean look(ContainerRef container, TaskLog log) throws IOException, ContainerRuntimeException {
+    private boolean poll(ContainerRef container, TaskLog log) throws IOException, ContainerRuntimeException {
         ContainerState state = runtime.state(container);
-        boolean over = !(state instanceof ContainerState.Running || state instanceof ContainerState.Created);
-        if (over) {
+        boolean exited = !(state instanceof ContainerState.Running || state instanceof ContainerState.Created);
+        if (exited) {
             log.finish();
         } else {
-            log.look();
+            log.poll();
         }
-        return !over;
+        return !exited;
     }
 
-    private static void sendNews(TaskLog.Reader reader, LogCursor cursor, LogSink sink)
+    private static void sendNewLines(TaskLog.Reader reader, LogCursor cursor, LogSink sink)
             throws IOException, InterruptedException {
-        for (List<LogLine> part = reader.next(PART_BYTES); !part.isEmpty(); part = reader.next(PART_BYTES)) {
-            List<LogLine> wanted = part.stream().flatMap(line -> cursor.next(line).stream()).toList();
-            if (!wanted.isEmpty()) {
-                sink.take(LogLines.newBuilder().addAllLines(wanted).build());
+        for (List<LogLine> part = reader.next(CHUNK_BYTES); !part.isEmpty(); part = reader.next(CHUNK_BYTES)) {
+            List<LogLine> selected = part.stream().flatMap(line -> cursor.next(line).stream()).toList();
+            if (!selected.isEmpty()) {
+                sink.accept(LogLines.newBuilder().addAllLines(selected).build());
             }
         }
     }
 
     @Override
-    public RunningCommand run(ContainerRef container, TaskCommand command)
+    public RunningCommand exec(ContainerRef container, TaskCommand command)
             throws ContainerRuntimeException, InterruptedException {
-        return ProcessExec.start(runtime.directory(container.taskId()), detached, command,
+        return ProcessExec.start(runtime.directory(container.taskId()), detachPrefix, command,
                 () -> runtime.await(container));
     }
 }

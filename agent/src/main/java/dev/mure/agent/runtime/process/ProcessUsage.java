@@ -5,7 +5,7 @@ import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.UsageSample.Reading;
 import dev.mure.agent.runtime.ContainerRuntimeException;
-import dev.mure.agent.runtime.process.ProcFiles.Counted;
+import dev.mure.agent.runtime.process.ProcFiles.ProcessStat;
 import dev.mure.node.Deadline;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -27,42 +27,42 @@ final class ProcessUsage {
     private ProcessUsage() {}
 
     /** Scans all processes of the host once. */
-    static UsageSample read(ProcessRuntime runtime, List<ContainerRef> containers, Duration limit) {
-        Deadline end = Deadline.in(limit);
-        Map<ContainerRef, Reading> found = new HashMap<>();
+    static UsageSample read(ProcessRuntime runtime, List<ContainerRef> containers, Duration timeout) {
+        Deadline deadline = Deadline.after(timeout);
+        Map<ContainerRef, Reading> readings = new HashMap<>();
         try {
-            List<Counted> all = ProcFiles.counted();
-            Duration at = Duration.ofNanos(System.nanoTime());
-            Map<Long, List<Counted>> bySession = all.stream().collect(Collectors.groupingBy(Counted::session));
-            Map<Long, List<Counted>> byParent = all.stream().collect(Collectors.groupingBy(Counted::parent));
+            List<ProcessStat> processes = ProcFiles.liveProcesses();
+            Duration sampledAt = Duration.ofNanos(System.nanoTime());
+            Map<Long, List<ProcessStat>> bySession = processes.stream().collect(Collectors.groupingBy(ProcessStat::session));
+            Map<Long, List<ProcessStat>> byParent = processes.stream().collect(Collectors.groupingBy(ProcessStat::parent));
             for (ContainerRef container : containers) {
-                if (end.isOver()) {
-                    return new UsageSample(found, "its processes could not be read in time");
+                if (deadline.isExpired()) {
+                    return new UsageSample(readings, "its processes could not be read in time");
                 }
                 if (runtime.state(container) instanceof ContainerState.Running(long pid) && pid > 0
                         && bySession.containsKey(pid)) {
-                    Set<Counted> own = withOffspring(bySession.get(pid), byParent);
-                    found.put(container,
-                            new Reading(own.stream().mapToLong(each -> ProcFiles.memoryBytes(each.pid())).sum(),
-                                    own.stream().map(Counted::cpuTime).reduce(Duration.ZERO, Duration::plus), at));
+                    Set<ProcessStat> taskProcesses = withDescendants(bySession.get(pid), byParent);
+                    readings.put(container,
+                            new Reading(taskProcesses.stream().mapToLong(stat -> ProcFiles.memoryBytes(stat.pid())).sum(),
+                                    taskProcesses.stream().map(ProcessStat::cpuTime).reduce(Duration.ZERO, Duration::plus), sampledAt));
                 }
             }
-            return new UsageSample(found, "");
+            return new UsageSample(readings, "");
         } catch (ContainerRuntimeException | UncheckedIOException e) {
-            return new UsageSample(found, "its processes can't be read: " + e.getMessage());
+            return new UsageSample(readings, "its processes can't be read: " + e.getMessage());
         }
     }
 
     /** Adds descendants, because some programs, such as PostgreSQL, give each child its own session. */
-    private static Set<Counted> withOffspring(List<Counted> session, Map<Long, List<Counted>> byParent) {
-        Set<Counted> own = new HashSet<>();
-        Deque<Counted> next = new ArrayDeque<>(session);
-        while (!next.isEmpty()) {
-            Counted process = next.pop();
-            if (own.add(process)) {
-                next.addAll(byParent.getOrDefault(process.pid(), List.of()));
+    private static Set<ProcessStat> withDescendants(List<ProcessStat> session, Map<Long, List<ProcessStat>> byParent) {
+        Set<ProcessStat> taskProcesses = new HashSet<>();
+        Deque<ProcessStat> pending = new ArrayDeque<>(session);
+        while (!pending.isEmpty()) {
+            ProcessStat process = pending.pop();
+            if (taskProcesses.add(process)) {
+                pending.addAll(byParent.getOrDefault(process.pid(), List.of()));
             }
         }
-        return own;
+        return taskProcesses;
     }
 }

@@ -22,27 +22,27 @@ import org.slf4j.LoggerFactory;
  * @param detachPrefix the command prefix that runs a command in its own session, detached from the agent
  * @param env the `env` executable that unpacks a task's environment; see {@link PackedEnvironment}
  */
-record Shim(BundledExecutable script, List<String> detached, Optional<Path> env) {
+record Shim(BundledExecutable script, List<String> detachPrefix, Optional<Path> env) {
 
     private static final Logger log = LoggerFactory.getLogger(Shim.class);
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
     /** Returns the shim whose script is installed next to the task directories. */
-    static Shim in(Path directories, List<String> detached) throws IOException {
-        try (InputStream text = Objects.requireNonNull(Shim.class.getResourceAsStream("shim.sh"))) {
-            return new Shim(new BundledExecutable(directories.resolve("shim.sh"), text.readAllBytes()), detached,
+    static Shim in(Path tasksDirectory, List<String> detachPrefix) throws IOException {
+        try (InputStream resource = Objects.requireNonNull(Shim.class.getResourceAsStream("shim.sh"))) {
+            return new Shim(new BundledExecutable(tasksDirectory.resolve("shim.sh"), resource.readAllBytes()), detachPrefix,
                     SystemPrograms.splittingEnv());
         }
     }
 
-    Process launch(TaskDirectory directory, ProcessPlan plan, Path program) throws IOException {
+    Process launch(TaskDirectory directory, ProcessPlan plan, Path executable) throws IOException {
         PackedEnvironment environment = PackedEnvironment.of(plan, env);
-        List<String> command = new ArrayList<>(detached);
-        command.addAll(List.of("/bin/sh", script.installed().toString(), directory.path().toString()));
+        List<String> command = new ArrayList<>(detachPrefix);
+        command.addAll(List.of("/bin/sh", script.install().toString(), directory.path().toString()));
         command.addAll(environment.unpack());
         command.addAll(plan.limits());
-        command.add(program.toString());
+        command.add(executable.toString());
         command.addAll(plan.command().subList(1, plan.command().size()));
         ProcessBuilder builder = new ProcessBuilder(command).directory(Path.of(plan.directory()).toFile())
                 .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
@@ -57,11 +57,11 @@ record Shim(BundledExecutable script, List<String> detached, Optional<Path> env)
      * one.
      */
     static void awaitStarted(Process process, String taskId) throws ContainerRuntimeException, InterruptedException {
-        String word = TimedCall.make("start-" + taskId, START_LIMIT, () -> {
+        String line = TimedCall.run("start-" + taskId, START_TIMEOUT, () -> {
             try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
                 return Objects.requireNonNullElse(output.readLine(), "");
             }
         });
-        log.debug("Task {}: shim {} says '{}'", taskId, process.pid(), word);
+        log.debug("Task {}: shim {} says '{}'", taskId, process.pid(), line);
     }
 }

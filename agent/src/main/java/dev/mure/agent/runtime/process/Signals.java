@@ -6,17 +6,17 @@ import java.util.concurrent.TimeUnit;
 /** Sends signals with the shell's builtin `kill`, because the JDK supports only two signals and no process groups. */
 final class Signals {
 
-    private static final long LIMIT_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
     private Signals() {}
 
     /** Signals a process group. No-op if the group is gone. */
-    static void toGroup(String signal, long group) throws IOException, InterruptedException {
+    static void sendToGroup(String signal, long group) throws IOException, InterruptedException {
         send(signal, "-" + group);
     }
 
     /** Signals one process. No-op if the process is gone. */
-    static void toProcess(String signal, long pid) throws IOException, InterruptedException {
+    static void sendToProcess(String signal, long pid) throws IOException, InterruptedException {
         send(signal, Long.toString(pid));
     }
 
@@ -25,7 +25,7 @@ final class Signals {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        if (!kill.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+        if (!kill.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             kill.destroyForcibly();
             throw new IOException("kill -s " + signal + " " + target + " does not end");
         }

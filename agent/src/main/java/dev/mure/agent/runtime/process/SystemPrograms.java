@@ -14,7 +14,7 @@ final class SystemPrograms {
     /** The search path for system executables, and the default PATH of a task. */
     static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    private static final long LIMIT_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
     private SystemPrograms() {}
 
@@ -25,7 +25,7 @@ final class SystemPrograms {
      *
      * @throws IOException if `setsid` is not installed
      */
-    static List<String> detached() throws IOException {
+    static List<String> detachPrefix() throws IOException {
         String setsid = find("setsid").orElseThrow(
                 () -> new IOException(
                         "the process runtime needs the program setsid (package util-linux), which is not in " + PATH));
@@ -58,7 +58,7 @@ final class SystemPrograms {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            return process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
+            return process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;

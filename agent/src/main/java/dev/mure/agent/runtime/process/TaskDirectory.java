@@ -30,22 +30,22 @@ record TaskDirectory(Path path) {
      * The shim writes its identity right after creating the file. If the file is still incomplete after this time, the
      * shim was killed.
      */
-    private static final Duration IDENTITY_LIMIT = Duration.ofSeconds(5);
-    private static final String PLAN = "plan.json";
-    private static final String UNHEALTHY = "unhealthy";
+    private static final Duration IDENTITY_TIMEOUT = Duration.ofSeconds(5);
+    private static final String PLAN_FILE = "plan.json";
+    private static final String UNHEALTHY_FILE = "unhealthy";
     private static final Pattern EXIT_CODE = Pattern.compile("[0-9]{1,3}");
     private static final Pattern TASK_ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_-]{0,99}");
 
     /** Returns the directory of a task, after validating the task id. */
-    static TaskDirectory of(Path directories, String taskId) throws ContainerRuntimeException {
+    static TaskDirectory of(Path tasksDirectory, String taskId) throws ContainerRuntimeException {
         if (!TASK_ID.matcher(taskId).matches()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "not a task id: " + taskId);
         }
-        return new TaskDirectory(directories.resolve(taskId));
+        return new TaskDirectory(tasksDirectory.resolve(taskId));
     }
 
     /** Returns true if an entry of the tasks directory is the directory of a task. */
-    static boolean isOne(Path entry) {
+    static boolean isTaskDirectory(Path entry) {
         return TASK_ID.matcher(entry.getFileName().toString()).matches() && Files.isDirectory(entry);
     }
 
@@ -64,11 +64,11 @@ record TaskDirectory(Path path) {
 
     /** Atomically creates the directory with its plan. */
     void create(ProcessPlan plan) throws IOException {
-        Path unfinished = path.resolveSibling("." + path.getFileName() + ".new");
-        delete(unfinished);
-        Files.createDirectories(unfinished);
-        Files.writeString(unfinished.resolve(PLAN), new Gson().toJson(plan));
-        Files.move(unfinished, path, StandardCopyOption.ATOMIC_MOVE);
+        Path temporary = path.resolveSibling("." + path.getFileName() + ".new");
+        delete(temporary);
+        Files.createDirectories(temporary);
+        Files.writeString(temporary.resolve(PLAN_FILE), new Gson().toJson(plan));
+        Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Returns empty if the task does not exist. */
@@ -78,10 +78,10 @@ record TaskDirectory(Path path) {
         }
         ProcessPlan lost = ProcessPlan.lost(path.getFileName().toString());
         try {
-            Optional<String> json = read(path.resolve(PLAN));
+            Optional<String> json = read(path.resolve(PLAN_FILE));
             return Optional.of(json.map(text -> new Gson().fromJson(text, ProcessPlan.class)).orElse(lost));
         } catch (JsonParseException e) {
-            log.debug("{} is damaged", path.resolve(PLAN), e);
+            log.debug("{} is damaged", path.resolve(PLAN_FILE), e);
             return Optional.of(lost);
         }
     }
@@ -99,16 +99,16 @@ record TaskDirectory(Path path) {
                         : new ContainerState.Created();
             }
             Optional<ProcessIdentity> shim = shim();
-            boolean runs = shim.isPresent() ? shim.get().isAlive() : isYoung(file);
+            boolean running = shim.isPresent() ? shim.get().isAlive() : isRecent(file);
             // Read after the liveness check, because the shim writes the exit code before it exits.
-            Optional<Integer> exit = exit();
-            if (exit.isPresent()) {
-                return new ContainerState.Exited(exit.get(), "");
+            Optional<Integer> exitCode = exitCode();
+            if (exitCode.isPresent()) {
+                return new ContainerState.Exited(exitCode.get(), "");
             }
-            if (runs) {
+            if (running) {
                 return new ContainerState.Running(command().map(ProcessIdentity::pid).orElse(0L));
             }
-            if (shim.isPresent() && !shim.get().isOfThisBoot()) {
+            if (shim.isPresent() && !shim.get().isFromCurrentBoot()) {
                 return new ContainerState.Lost("ended when the machine was restarted");
             }
             return new ContainerState.Lost(Files.exists(exitFile())
@@ -135,7 +135,7 @@ record TaskDirectory(Path path) {
     /** Returns the nanoseconds since the task started; 0 before the start. */
     long ageNanos() throws IOException {
         Optional<ProcessIdentity> command = command();
-        return command.isPresent() && command.get().isOfThisBoot()
+        return command.isPresent() && command.get().isFromCurrentBoot()
                 ? ProcFiles.nanosSince(command.get().startTicks())
                 : 0;
     }
@@ -145,28 +145,28 @@ record TaskDirectory(Path path) {
      * again.
      */
     ContainerHealth health(HealthCheck check) throws IOException {
-        return read(path.resolve(UNHEALTHY)).<ContainerHealth>map(ContainerHealth.Unhealthy::new)
+        return read(path.resolve(UNHEALTHY_FILE)).<ContainerHealth>map(ContainerHealth.Unhealthy::new)
                 .orElseGet(() -> check.isNone() ? new ContainerHealth.None() : new ContainerHealth.Starting());
     }
 
     /** Persists whether the task is unhealthy, because a restarted agent needs to report why the task was stopped. */
-    void note(ContainerHealth health) throws IOException {
+    void recordHealth(ContainerHealth health) throws IOException {
         if (health instanceof ContainerHealth.Unhealthy(String output)) {
-            Path unfinished = path.resolve(UNHEALTHY + ".new");
-            Files.writeString(unfinished, output);
-            Files.move(unfinished, path.resolve(UNHEALTHY), StandardCopyOption.ATOMIC_MOVE);
+            Path temporary = path.resolve(UNHEALTHY_FILE + ".new");
+            Files.writeString(temporary, output);
+            Files.move(temporary, path.resolve(UNHEALTHY_FILE), StandardCopyOption.ATOMIC_MOVE);
         } else {
-            Files.deleteIfExists(path.resolve(UNHEALTHY));
+            Files.deleteIfExists(path.resolve(UNHEALTHY_FILE));
         }
     }
 
     /** Deletes the directory. It is renamed first, so that a crash cannot leave a partial task behind. */
     void delete() throws IOException {
         if (exists()) {
-            Path doomed = path.resolveSibling("." + path.getFileName() + ".removed");
-            delete(doomed);
-            Files.move(path, doomed, StandardCopyOption.ATOMIC_MOVE);
-            delete(doomed);
+            Path trash = path.resolveSibling("." + path.getFileName() + ".removed");
+            delete(trash);
+            Files.move(path, trash, StandardCopyOption.ATOMIC_MOVE);
+            delete(trash);
         }
     }
 
@@ -183,12 +183,12 @@ record TaskDirectory(Path path) {
     }
 
     /** Returns empty until the exit code is written, and permanently if it was lost. */
-    private Optional<Integer> exit() throws IOException {
+    private Optional<Integer> exitCode() throws IOException {
         return read(exitFile()).map(String::strip).filter(EXIT_CODE.asMatchPredicate()).map(Integer::valueOf);
     }
 
-    private static boolean isYoung(Path file) throws IOException {
-        return Files.getLastModifiedTime(file).toInstant().isAfter(Instant.now().minus(IDENTITY_LIMIT));
+    private static boolean isRecent(Path file) throws IOException {
+        return Files.getLastModifiedTime(file).toInstant().isAfter(Instant.now().minus(IDENTITY_TIMEOUT));
     }
 
     private static Optional<ProcessIdentity> identity(Path file) throws IOException {

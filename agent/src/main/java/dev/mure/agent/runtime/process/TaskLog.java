@@ -30,71 +30,71 @@ import java.util.List;
 final class TaskLog {
 
     /** The maximum length of a line fragment, the same as in the Docker engine. */
-    private static final int PIECE_BYTES = 16 << 10;
-    private static final int LOOK_BACK_BYTES = 8 << 10;
+    private static final int MAX_FRAGMENT_BYTES = 16 << 10;
+    private static final int LINE_SCAN_BYTES = 8 << 10;
     /** The amount of the index that a reader loads at a time; the index may have an entry for every line. */
-    private static final int NOTES_BYTES = 4 << 10;
+    private static final int INDEX_READ_BYTES = 4 << 10;
 
     /**
      * The output that one poll found.
      *
      * @param end the offset after its last byte
      */
-    private record Find(long end, Instant at) {}
+    private record IndexEntry(long end, Instant at) {}
 
     private final OutputLog output;
-    private final Path times;
+    private final Path indexFile;
     /** The offset of the first byte of the current output file. */
-    private long start;
-    private Find last = new Find(0, Instant.EPOCH);
+    private long startOffset;
+    private IndexEntry last = new IndexEntry(0, Instant.EPOCH);
 
-    private TaskLog(OutputLog output, Path times) {
+    private TaskLog(OutputLog output, Path indexFile) {
         this.output = output;
-        this.times = times;
+        this.indexFile = indexFile;
     }
 
     static TaskLog open(OutputLog output) throws IOException {
         TaskLog log = new TaskLog(output, output.file().resolveSibling("output.times"));
-        if (Files.exists(log.times)) {
-            List<String> lines = Files.readAllLines(log.times, StandardCharsets.US_ASCII);
-            log.start = lines.isEmpty() ? 0 : Long.parseLong(lines.getFirst());
-            List<Find> finds = finds(lines.subList(Math.min(1, lines.size()), lines.size()));
-            log.last = finds.isEmpty() ? new Find(log.start, Instant.EPOCH) : finds.getLast();
+        if (Files.exists(log.indexFile)) {
+            List<String> lines = Files.readAllLines(log.indexFile, StandardCharsets.US_ASCII);
+            log.startOffset = lines.isEmpty() ? 0 : Long.parseLong(lines.getFirst());
+            List<IndexEntry> entries = parseIndex(lines.subList(Math.min(1, lines.size()), lines.size()));
+            log.last = entries.isEmpty() ? new IndexEntry(log.startOffset, Instant.EPOCH) : entries.getLast();
         }
         return log;
     }
 
     /** Indexes the complete lines written since the last poll. */
-    synchronized void look() throws IOException {
-        long end = end();
-        note(end > last.end ? lineEnd(end) : last.end);
+    synchronized void poll() throws IOException {
+        long end = endOffset();
+        indexUpTo(end > last.end ? lineEnd(end) : last.end);
     }
 
     /** Indexes all remaining output: the task has exited, so an unterminated line will not be completed. */
     synchronized void finish() throws IOException {
-        look();
-        note(end());
+        poll();
+        indexUpTo(endOffset());
     }
 
-    private long end() throws IOException {
-        return start + (Files.exists(output.file()) ? Files.size(output.file()) : 0);
+    private long endOffset() throws IOException {
+        return startOffset + (Files.exists(output.file()) ? Files.size(output.file()) : 0);
     }
 
-    private void note(long end) throws IOException {
+    private void indexUpTo(long end) throws IOException {
         if (end <= last.end) {
             return;
         }
         Instant now = Instant.now().truncatedTo(ChronoUnit.MICROS);
-        Find found = new Find(end, now.isAfter(last.at) ? now : last.at.plus(1, ChronoUnit.MICROS));
-        append(line(found));
-        last = found;
+        IndexEntry entry = new IndexEntry(end, now.isAfter(last.at) ? now : last.at.plus(1, ChronoUnit.MICROS));
+        append(formatEntry(entry));
+        last = entry;
     }
 
     /** Appends the whole line or, on a full disk, nothing: a partial line would corrupt the next one. */
     private void append(String line) throws IOException {
-        try (FileChannel channel = FileChannel.open(times, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = FileChannel.open(indexFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             long end = channel.size();
-            String lines = end == 0 ? start + "\n" + line : line;
+            String lines = end == 0 ? startOffset + "\n" + line : line;
             ByteBuffer bytes = ByteBuffer.wrap(lines.getBytes(StandardCharsets.US_ASCII));
             try {
                 while (bytes.hasRemaining()) {
@@ -111,110 +111,110 @@ final class TaskLog {
      * Returns the offset after the last complete line, or {@code end} if the unterminated line is too long to wait for.
      */
     private long lineEnd(long end) throws IOException {
-        long from = Math.max(last.end, end - LOOK_BACK_BYTES);
-        byte[] newest = bytes(from, (int) (end - from));
+        long from = Math.max(last.end, end - LINE_SCAN_BYTES);
+        byte[] newest = readBytes(from, (int) (end - from));
         for (int i = newest.length - 1; i >= 0; i--) {
             if (newest[i] == '\n') {
                 return from + i + 1;
             }
         }
-        return end - last.end >= LOOK_BACK_BYTES ? end : last.end;
+        return end - last.end >= LINE_SCAN_BYTES ? end : last.end;
     }
 
     /** Rotates the output if it is too large. */
-    synchronized void cut() throws IOException {
+    synchronized void rotate() throws IOException {
         long size = Files.exists(output.file()) ? Files.size(output.file()) : 0;
-        if (size <= LogRetention.FILE_BYTES) {
+        if (size <= LogRetention.MAX_FILE_BYTES) {
             return;
         }
-        look();
-        output.cut();
-        long oldest = start + size - LogRetention.FILE_BYTES;
-        start += size;
-        List<String> lines = Files.exists(times) ? Files.readAllLines(times, StandardCharsets.US_ASCII) : List.of();
-        StringBuilder kept = new StringBuilder().append(start).append('\n');
-        finds(lines.subList(Math.min(1, lines.size()), lines.size())).stream()
-                .filter(find -> find.end > oldest)
-                .forEach(find -> kept.append(line(find)));
-        Path unfinished = times.resolveSibling("output.times.new");
-        Files.writeString(unfinished, kept);
-        Files.move(unfinished, times, StandardCopyOption.ATOMIC_MOVE);
+        poll();
+        output.rotate();
+        long oldest = startOffset + size - LogRetention.MAX_FILE_BYTES;
+        startOffset += size;
+        List<String> lines = Files.exists(indexFile) ? Files.readAllLines(indexFile, StandardCharsets.US_ASCII) : List.of();
+        StringBuilder retained = new StringBuilder().append(startOffset).append('\n');
+        parseIndex(lines.subList(Math.min(1, lines.size()), lines.size())).stream()
+                .filter(entry -> entry.end > oldest)
+                .forEach(entry -> retained.append(formatEntry(entry)));
+        Path temporary = indexFile.resolveSibling("output.times.new");
+        Files.writeString(temporary, retained);
+        Files.move(temporary, indexFile, StandardCopyOption.ATOMIC_MOVE);
         // Output written during the rotation is lost.
-        last = new Find(Math.max(start, last.end), last.at);
+        last = new IndexEntry(Math.max(startOffset, last.end), last.at);
     }
 
     /** Reads the log sequentially, continuing where the last call stopped. */
     final class Reader {
 
-        private final Deque<Find> finds = new ArrayDeque<>();
-        private long place;
+        private final Deque<IndexEntry> entries = new ArrayDeque<>();
+        private long offset;
         /**
          * The read position in the index file, and the start offset that identifies that file: rotation rewrites the
          * index.
          */
-        private long timesRead;
-        private long timesOf = -1;
+        private long indexPosition;
+        private long indexStartOffset = -1;
 
         /** Returns the next line fragments, about {@code maxBytes} in total; empty if no more output is indexed. */
         List<LogLine> next(int maxBytes) throws IOException {
             synchronized (TaskLog.this) {
-                Path older = output.older();
-                place = Math.max(place, start - (Files.exists(older) ? Files.size(older) : 0));
-                if (place >= last.end) {
+                Path rotated = output.rotatedFile();
+                offset = Math.max(offset, startOffset - (Files.exists(rotated) ? Files.size(rotated) : 0));
+                if (offset >= last.end) {
                     return List.of();
                 }
-                learn();
-                byte[] part = bytes(place, (int) Math.min(Math.max(maxBytes, PIECE_BYTES), last.end - place));
-                List<LogLine> pieces = new ArrayList<>();
+                loadIndex();
+                byte[] chunk = readBytes(offset, (int) Math.min(Math.max(maxBytes, MAX_FRAGMENT_BYTES), last.end - offset));
+                List<LogLine> fragments = new ArrayList<>();
                 int from = 0;
-                while (!finds.isEmpty() && from < part.length) {
-                    Find find = finds.getFirst();
-                    long left = find.end - place;
-                    int to = pieceEnd(part, from, (int) Math.min(part.length, from + left));
-                    boolean whole = part[to - 1] == '\n' || to - from == Math.min(left, PIECE_BYTES);
-                    if (!whole && from > 0) {
+                while (!entries.isEmpty() && from < chunk.length) {
+                    IndexEntry entry = entries.getFirst();
+                    long remaining = entry.end - offset;
+                    int to = fragmentEnd(chunk, from, (int) Math.min(chunk.length, from + remaining));
+                    boolean complete = chunk[to - 1] == '\n' || to - from == Math.min(remaining, MAX_FRAGMENT_BYTES);
+                    if (!complete && from > 0) {
                         break;
                     }
-                    if (left > 0) {
-                        pieces.add(LogLine.newBuilder()
-                                .setAt(LogCursor.timestamp(find.at))
-                                .setText(ByteString.copyFrom(part, from, to - from))
+                    if (remaining > 0) {
+                        fragments.add(LogLine.newBuilder()
+                                .setAt(LogCursor.timestamp(entry.at))
+                                .setText(ByteString.copyFrom(chunk, from, to - from))
                                 .build());
-                        place += to - from;
+                        offset += to - from;
                         from = to;
                     }
-                    if (place >= find.end) {
-                        finds.removeFirst();
+                    if (offset >= entry.end) {
+                        entries.removeFirst();
                     }
                 }
-                return pieces;
+                return fragments;
             }
         }
 
-        private void learn() throws IOException {
-            if (timesOf != start) {
-                timesOf = start;
-                timesRead = 0;
-                finds.clear();
+        private void loadIndex() throws IOException {
+            if (indexStartOffset != startOffset) {
+                indexStartOffset = startOffset;
+                indexPosition = 0;
+                entries.clear();
             }
-            try (FileChannel channel = FileChannel.open(times, StandardOpenOption.READ)) {
-                while (finds.isEmpty() && timesRead < channel.size()) {
-                    ByteBuffer notes =
-                            ByteBuffer.allocate((int) Math.min(NOTES_BYTES, channel.size() - timesRead));
-                    read(channel, timesRead, notes);
-                    String text = new String(notes.array(), 0, notes.position(), StandardCharsets.US_ASCII);
-                    int end = timesRead + text.length() < channel.size() ? text.lastIndexOf('\n') + 1 : text.length();
-                    finds(text.substring(0, end).lines().toList()).stream()
-                            .filter(find -> find.end > place)
-                            .forEach(finds::addLast);
-                    timesRead += end;
+            try (FileChannel channel = FileChannel.open(indexFile, StandardOpenOption.READ)) {
+                while (entries.isEmpty() && indexPosition < channel.size()) {
+                    ByteBuffer buffer =
+                            ByteBuffer.allocate((int) Math.min(INDEX_READ_BYTES, channel.size() - indexPosition));
+                    read(channel, indexPosition, buffer);
+                    String text = new String(buffer.array(), 0, buffer.position(), StandardCharsets.US_ASCII);
+                    int end = indexPosition + text.length() < channel.size() ? text.lastIndexOf('\n') + 1 : text.length();
+                    parseIndex(text.substring(0, end).lines().toList()).stream()
+                            .filter(entry -> entry.end > offset)
+                            .forEach(entries::addLast);
+                    indexPosition += end;
                 }
             }
         }
     }
 
-    private static int pieceEnd(byte[] bytes, int from, int to) {
-        int end = Math.min(to, from + PIECE_BYTES);
+    private static int fragmentEnd(byte[] bytes, int from, int to) {
+        int end = Math.min(to, from + MAX_FRAGMENT_BYTES);
         for (int i = from; i < end; i++) {
             if (bytes[i] == '\n') {
                 return i + 1;
@@ -223,42 +223,42 @@ final class TaskLog {
         return end;
     }
 
-    private byte[] bytes(long place, int count) throws IOException {
+    private byte[] readBytes(long offset, int count) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(count);
-        if (place < start) {
-            try (FileChannel older = FileChannel.open(output.older(), StandardOpenOption.READ)) {
-                read(older, place - start + older.size(), bytes);
+        if (offset < startOffset) {
+            try (FileChannel rotated = FileChannel.open(output.rotatedFile(), StandardOpenOption.READ)) {
+                read(rotated, offset - startOffset + rotated.size(), bytes);
             }
         }
         if (bytes.hasRemaining()) {
             try (FileChannel newest = FileChannel.open(output.file(), StandardOpenOption.READ)) {
-                read(newest, Math.max(0, place - start), bytes);
+                read(newest, Math.max(0, offset - startOffset), bytes);
             }
         }
         return Arrays.copyOf(bytes.array(), bytes.position());
     }
 
-    private static void read(FileChannel channel, long position, ByteBuffer into) throws IOException {
+    private static void read(FileChannel channel, long position, ByteBuffer buffer) throws IOException {
         long at = position;
-        for (int count = 0; count >= 0 && into.hasRemaining(); at += count) {
-            count = channel.read(into, at);
+        for (int count = 0; count >= 0 && buffer.hasRemaining(); at += count) {
+            count = channel.read(buffer, at);
         }
     }
 
-    private static String line(Find find) {
-        return find.end + " " + ChronoUnit.MICROS.between(Instant.EPOCH, find.at) + "\n";
+    private static String formatEntry(IndexEntry entry) {
+        return entry.end + " " + ChronoUnit.MICROS.between(Instant.EPOCH, entry.at) + "\n";
     }
 
     /** Skips incomplete lines: after a power loss the last line may be truncated. */
-    private static List<Find> finds(List<String> lines) {
-        List<Find> finds = new ArrayList<>();
+    private static List<IndexEntry> parseIndex(List<String> lines) {
+        List<IndexEntry> entries = new ArrayList<>();
         for (String line : lines) {
-            int blank = line.indexOf(' ');
-            if (blank > 0 && blank < line.length() - 1) {
-                finds.add(new Find(Long.parseLong(line.substring(0, blank)),
-                        Instant.EPOCH.plus(Long.parseLong(line.substring(blank + 1)), ChronoUnit.MICROS)));
+            int space = line.indexOf(' ');
+            if (space > 0 && space < line.length() - 1) {
+                entries.add(new IndexEntry(Long.parseLong(line.substring(0, space)),
+                        Instant.EPOCH.plus(Long.parseLong(line.substring(space + 1)), ChronoUnit.MICROS)));
             }
         }
-        return finds;
+        return entries;
     }
 }

@@ -17,23 +17,23 @@ final class TaskOutputs implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TaskOutputs.class);
 
     /** Between polls a task can exceed the size limit, by up to a gigabyte per second if it is fast. */
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    private final Path directories;
+    private final Path tasksDirectory;
     private final ConcurrentHashMap<Path, TaskLog> logs = new ConcurrentHashMap<>();
     /** The tasks whose error has been logged already: on a full disk the error recurs every second. */
-    private final Set<Path> troubled = ConcurrentHashMap.newKeySet();
-    private final Thread keeper = Thread.ofVirtual().name("process-logs").unstarted(this::run);
+    private final Set<Path> failing = ConcurrentHashMap.newKeySet();
+    private final Thread poller = Thread.ofVirtual().name("process-logs").unstarted(this::run);
 
-    private TaskOutputs(Path directories) {
-        this.directories = directories;
+    private TaskOutputs(Path tasksDirectory) {
+        this.tasksDirectory = tasksDirectory;
     }
 
     /** Starts polling all current and future task directories. */
-    static TaskOutputs keep(Path directories) {
-        TaskOutputs kept = new TaskOutputs(directories);
-        kept.keeper.start();
-        return kept;
+    static TaskOutputs start(Path tasksDirectory) {
+        TaskOutputs outputs = new TaskOutputs(tasksDirectory);
+        outputs.poller.start();
+        return outputs;
     }
 
     TaskLog of(TaskDirectory directory) {
@@ -41,14 +41,14 @@ final class TaskOutputs implements AutoCloseable {
     }
 
     /** Releases the state of a removed task. */
-    void forget(TaskDirectory directory) {
+    void remove(TaskDirectory directory) {
         logs.remove(directory.path());
-        troubled.remove(directory.path());
+        failing.remove(directory.path());
     }
 
     @Override
     public void close() {
-        keeper.interrupt();
+        poller.interrupt();
     }
 
     private static TaskLog open(TaskDirectory directory) {
@@ -62,32 +62,32 @@ final class TaskOutputs implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                Thread.sleep(LOOK);
-                lookOnce();
+                Thread.sleep(POLL_INTERVAL);
+                pollAll();
             }
         } catch (InterruptedException e) {
             log.debug("Closed");
         }
     }
 
-    private void lookOnce() {
-        try (var entries = Files.newDirectoryStream(directories, TaskDirectory::isOne)) {
+    private void pollAll() {
+        try (var entries = Files.newDirectoryStream(tasksDirectory, TaskDirectory::isTaskDirectory)) {
             for (Path entry : entries) {
-                lookAfter(entry);
+                poll(entry);
             }
         } catch (IOException | DirectoryIteratorException e) {
             log.warn("Can't look after the output of tasks: {}", e.getMessage());
         }
     }
 
-    private void lookAfter(Path directory) {
+    private void poll(Path directory) {
         try {
             TaskLog output = of(new TaskDirectory(directory));
-            output.look();
-            output.cut();
-            troubled.remove(directory);
+            output.poll();
+            output.rotate();
+            failing.remove(directory);
         } catch (IOException | UncheckedIOException e) {
-            if (Files.exists(directory) && troubled.add(directory)) {
+            if (Files.exists(directory) && failing.add(directory)) {
                 log.warn("Can't look after the output of a task: {}", e.getMessage());
             }
         }

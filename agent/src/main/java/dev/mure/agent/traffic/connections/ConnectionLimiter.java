@@ -11,78 +11,78 @@ public final class ConnectionLimiter {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimiter.class);
 
-    private final int most;
-    private int open;
+    private final int maxConnections;
+    private int openCount;
     /**
      * True if connections were rejected since the count was last at most half the maximum. Suppresses repeated
      * warnings.
      */
-    private boolean crowded;
+    private boolean saturated;
     /** The number of connections that have not reached a task yet. */
-    private int seeking;
-    private boolean ending;
+    private int connecting;
+    private boolean shuttingDown;
 
-    public ConnectionLimiter(int most) {
-        this.most = most;
+    public ConnectionLimiter(int maxConnections) {
+        this.maxConnections = maxConnections;
     }
 
     /** Counts a new connection. Returns false if the maximum is reached. */
-    public synchronized boolean begin() {
-        if (open >= most) {
-            if (!crowded) {
-                log.warn("{} connections are passed on, as many as this agent may have: more are refused", open);
+    public synchronized boolean tryAcquire() {
+        if (openCount >= maxConnections) {
+            if (!saturated) {
+                log.warn("{} connections are passed on, as many as this agent may have: more are refused", openCount);
             }
-            crowded = true;
+            saturated = true;
             return false;
         }
-        crowded &= open > most / 2;
-        open++;
-        seeking++;
+        saturated &= openCount > maxConnections / 2;
+        openCount++;
+        connecting++;
         return true;
     }
 
     /** Like {@link #tryAcquire}, but also returns false during shutdown. */
-    public synchronized boolean beginIfStillPossible() {
-        return !ending && begin();
+    public synchronized boolean tryAcquireUnlessShuttingDown() {
+        return !shuttingDown && tryAcquire();
     }
 
     /** Records that a connection has reached its task, or has failed to reach any. */
-    public synchronized void found() {
-        seeking--;
+    public synchronized void onConnectFinished() {
+        connecting--;
         notifyAll();
     }
 
-    public synchronized void end() {
-        open--;
+    public synchronized void release() {
+        openCount--;
         notifyAll();
     }
 
-    public synchronized boolean areEnding() {
-        return ending;
+    public synchronized boolean isShuttingDown() {
+        return shuttingDown;
     }
 
-    public synchronized int open() {
-        return open;
+    public synchronized int openCount() {
+        return openCount;
     }
 
     /**
      * Starts the shutdown, and waits until all accepted connections have reached their tasks. After that they depend on
      * nothing else in the agent.
      */
-    public synchronized void finish(Duration timeout) throws InterruptedException {
-        ending = true;
-        await(() -> seeking == 0, timeout);
+    public synchronized void shutDown(Duration timeout) throws InterruptedException {
+        shuttingDown = true;
+        await(() -> connecting == 0, timeout);
     }
 
     /** Waits until all connections have closed. */
-    public synchronized void awaitEnd(Duration timeout) throws InterruptedException {
-        await(() -> open == 0, timeout);
+    public synchronized void awaitDrained(Duration timeout) throws InterruptedException {
+        await(() -> openCount == 0, timeout);
     }
 
     private synchronized void await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
-        Deadline end = Deadline.in(timeout);
-        while (!condition.getAsBoolean() && !end.isOver()) {
-            wait(Math.max(1, end.left().toMillis()));
+        Deadline deadline = Deadline.after(timeout);
+        while (!condition.getAsBoolean() && !deadline.isExpired()) {
+            wait(Math.max(1, deadline.remaining().toMillis()));
         }
     }
 }

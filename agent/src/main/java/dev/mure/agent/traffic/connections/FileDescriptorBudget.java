@@ -13,29 +13,29 @@ import java.util.regex.Pattern;
 public record FileDescriptorBudget(int limit) {
 
     /** The usual default of a shell, used if the limit cannot be read. */
-    private static final int USUAL = 1024;
+    private static final int DEFAULT_LIMIT = 1024;
 
-    private static final Pattern LIMIT = Pattern.compile("(?m)^Max open files +([0-9]+) ");
+    private static final Pattern LIMIT_PATTERN = Pattern.compile("(?m)^Max open files +([0-9]+) ");
 
     public static FileDescriptorBudget ofThisProcess() {
         try {
             return parse(Files.readString(Path.of("/proc/self/limits")));
         } catch (IOException e) {
-            return new FileDescriptorBudget(USUAL);
+            return new FileDescriptorBudget(DEFAULT_LIMIT);
         }
     }
 
     static FileDescriptorBudget parse(String limits) {
-        Matcher limit = LIMIT.matcher(limits);
-        return new FileDescriptorBudget(limit.find() ? (int) Math.min(Long.parseLong(limit.group(1)), Integer.MAX_VALUE) : USUAL);
+        Matcher limit = LIMIT_PATTERN.matcher(limits);
+        return new FileDescriptorBudget(limit.find() ? (int) Math.min(Long.parseLong(limit.group(1)), Integer.MAX_VALUE) : DEFAULT_LIMIT);
     }
 
     /** Each proxied connection uses two sockets. */
-    public int connections() {
+    public int maxConnections() {
         return limit / 8 * 3;
     }
 
-    public int flows() {
+    public int maxFlows() {
         return limit / 8;
     }
 }

@@ -14,38 +14,38 @@ import java.util.Optional;
  */
 public final class IdleTracker<T> {
 
-    private final int limit;
+    private final int capacity;
     /** The time of each member's last activity, oldest first. */
-    private final LinkedHashMap<T, Long> heard = new LinkedHashMap<>();
+    private final LinkedHashMap<T, Long> lastActiveNanos = new LinkedHashMap<>();
 
-    public IdleTracker(int limit) {
-        this.limit = limit;
+    public IdleTracker(int capacity) {
+        this.capacity = capacity;
     }
 
     /** Records activity of a new or existing member. Returns the evicted member, if any. */
-    public synchronized Optional<T> add(T member) {
-        heard.putLast(member, System.nanoTime());
-        return heard.size() > limit
-                ? Optional.ofNullable(heard.pollFirstEntry()).map(Map.Entry::getKey)
+    public synchronized Optional<T> touch(T member) {
+        lastActiveNanos.putLast(member, System.nanoTime());
+        return lastActiveNanos.size() > capacity
+                ? Optional.ofNullable(lastActiveNanos.pollFirstEntry()).map(Map.Entry::getKey)
                 : Optional.empty();
     }
 
     public synchronized void remove(T member) {
-        heard.remove(member);
+        lastActiveNanos.remove(member);
     }
 
     /** Removes and returns the members that have been idle for at least the timeout. */
-    public synchronized List<T> takeThoseFor(Duration silence) {
+    public synchronized List<T> removeIdle(Duration idleTimeout) {
         long now = System.nanoTime();
-        List<T> taken = new ArrayList<>();
-        for (Iterator<Map.Entry<T, Long>> members = heard.entrySet().iterator(); members.hasNext();) {
+        List<T> expired = new ArrayList<>();
+        for (Iterator<Map.Entry<T, Long>> members = lastActiveNanos.entrySet().iterator(); members.hasNext();) {
             Map.Entry<T, Long> oldest = members.next();
-            if (now - oldest.getValue() < silence.toNanos()) {
+            if (now - oldest.getValue() < idleTimeout.toNanos()) {
                 break;
             }
-            taken.add(oldest.getKey());
+            expired.add(oldest.getKey());
             members.remove();
         }
-        return taken;
+        return expired;
     }
 }

@@ -18,7 +18,7 @@ public final class ProxyChannels {
      * Netty's default allocator allocates new memory for much of the TLS traffic, which costs more than the encryption
      * itself.
      */
-    public static final ByteBufAllocator BUFFERS = PooledByteBufAllocator.DEFAULT;
+    public static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
     private ProxyChannels() {}
 
@@ -27,12 +27,12 @@ public final class ProxyChannels {
      *
      * @param loop the event loop that runs the timeout
      */
-    public static CompletableFuture<Channel> within(Duration limit, EventLoop loop) {
+    public static CompletableFuture<Channel> futureWithTimeout(Duration timeout, EventLoop loop) {
         CompletableFuture<Channel> connection = new CompletableFuture<>();
-        Future<?> end = loop.schedule(
-                () -> connection.completeExceptionally(new IOException("no answer within " + limit.toSeconds() + " s")),
-                limit.toMillis(), TimeUnit.MILLISECONDS);
-        var _ = connection.whenComplete((_, _) -> end.cancel(false));
+        Future<?> timer = loop.schedule(
+                () -> connection.completeExceptionally(new IOException("no answer within " + timeout.toSeconds() + " s")),
+                timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = connection.whenComplete((_, _) -> timer.cancel(false));
         return connection;
     }
 

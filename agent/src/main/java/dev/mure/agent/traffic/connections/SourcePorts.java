@@ -25,86 +25,86 @@ import java.util.stream.Stream;
  */
 public final class SourcePorts {
 
-    private static final Path RANGE = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
-    private static final String USUAL_RANGE = "32768 60999";
+    private static final Path RANGE_FILE = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
+    private static final String DEFAULT_RANGE = "32768 60999";
 
     /**
      * The kernel does not auto-assign a port that is bound explicitly here, so most of the range is left to other
      * processes.
      */
-    private static final int NAMED_ONE_IN = 8;
+    private static final int EXPLICIT_RANGE_DIVISOR = 8;
 
-    private static final int TRIES = 10;
+    private static final int MAX_ATTEMPTS = 10;
 
     /**
      * The time for which explicit ports are used after an exhaustion, because each failed search for a port takes the
      * kernel a millisecond.
      */
-    private static final Duration SCARCE = Duration.ofSeconds(5);
+    private static final Duration EXHAUSTION_PERIOD = Duration.ofSeconds(5);
 
     /** EADDRNOTAVAIL (no port is left), for which Netty has no name. */
-    private static final String NONE_LEFT = "error(-99)";
+    private static final String EADDRNOTAVAIL_MESSAGE = "error(-99)";
 
-    public static final SourcePorts OF_THIS_MACHINE = new SourcePorts(range());
+    public static final SourcePorts SYSTEM = new SourcePorts(readRange());
 
-    private final int first;
-    private final int count;
-    private final AtomicInteger turn = new AtomicInteger();
-    private volatile Optional<Long> scarceSince = Optional.empty();
+    private final int firstPort;
+    private final int portCount;
+    private final AtomicInteger nextOffset = new AtomicInteger();
+    private volatile Optional<Long> exhaustedAtNanos = Optional.empty();
 
     private SourcePorts(String range) {
-        String[] ends = range.strip().split("\\s+", -1);
-        int all = Integer.parseInt(ends[1]) - Integer.parseInt(ends[0]) + 1;
-        count = Math.max(1, all / NAMED_ONE_IN);
-        first = Integer.parseInt(ends[1]) - count + 1;
+        String[] bounds = range.strip().split("\\s+", -1);
+        int rangeSize = Integer.parseInt(bounds[1]) - Integer.parseInt(bounds[0]) + 1;
+        portCount = Math.max(1, rangeSize / EXPLICIT_RANGE_DIVISOR);
+        firstPort = Integer.parseInt(bounds[1]) - portCount + 1;
     }
 
-    private static String range() {
-        try (BufferedReader file = Files.newBufferedReader(RANGE)) { // The kernel returns the content only on the first read.
-            return Objects.requireNonNullElse(file.readLine(), USUAL_RANGE);
+    private static String readRange() {
+        try (BufferedReader file = Files.newBufferedReader(RANGE_FILE)) { // The kernel returns the content only on the first read.
+            return Objects.requireNonNullElse(file.readLine(), DEFAULT_RANGE);
         } catch (IOException e) {
-            return USUAL_RANGE;
+            return DEFAULT_RANGE;
         }
     }
 
     /** Connects to the destination, from the bootstrap's local address if it has one. */
-    public void connect(Bootstrap socket, InetSocketAddress to, Consumer<ChannelFuture> then) {
+    public void connect(Bootstrap bootstrap, InetSocketAddress destination, Consumer<ChannelFuture> callback) {
         // Otherwise the port could not be bound explicitly while it is in TIME_WAIT.
-        socket.option(ChannelOption.SO_REUSEADDR, true);
-        Optional<InetAddress> from = Optional.ofNullable((InetSocketAddress) socket.config().localAddress())
+        bootstrap.option(ChannelOption.SO_REUSEADDR, true);
+        Optional<InetAddress> source = Optional.ofNullable((InetSocketAddress) bootstrap.config().localAddress())
                 .map(InetSocketAddress::getAddress);
-        if (scarceSince.filter(since -> System.nanoTime() - since < SCARCE.toNanos()).isPresent()) {
-            fromNamedPort(socket, from, to, then, TRIES);
+        if (exhaustedAtNanos.filter(since -> System.nanoTime() - since < EXHAUSTION_PERIOD.toNanos()).isPresent()) {
+            connectFromExplicitPort(bootstrap, source, destination, callback, MAX_ATTEMPTS);
             return;
         }
-        var _ = socket.connect(to).addListener((ChannelFuture connected) -> {
-            if (connected.isSuccess() || !isAboutPorts(connected.cause())) {
-                then.accept(connected);
+        var _ = bootstrap.connect(destination).addListener((ChannelFuture connected) -> {
+            if (connected.isSuccess() || !isPortExhaustion(connected.cause())) {
+                callback.accept(connected);
             } else {
-                scarceSince = Optional.of(System.nanoTime());
-                fromNamedPort(socket, from, to, then, TRIES);
+                exhaustedAtNanos = Optional.of(System.nanoTime());
+                connectFromExplicitPort(bootstrap, source, destination, callback, MAX_ATTEMPTS);
             }
         });
     }
 
-    private void fromNamedPort(Bootstrap socket, Optional<InetAddress> from, InetSocketAddress to,
-            Consumer<ChannelFuture> then, int tries) {
-        int port = first + Math.floorMod(turn.getAndIncrement(), count);
-        var _ = socket.localAddress(from.map(address -> new InetSocketAddress(address, port))
+    private void connectFromExplicitPort(Bootstrap bootstrap, Optional<InetAddress> source, InetSocketAddress destination,
+            Consumer<ChannelFuture> callback, int attemptsLeft) {
+        int port = firstPort + Math.floorMod(nextOffset.getAndIncrement(), portCount);
+        var _ = bootstrap.localAddress(source.map(address -> new InetSocketAddress(address, port))
                 .orElseGet(() -> new InetSocketAddress(port)))
-                .connect(to)
+                .connect(destination)
                 .addListener((ChannelFuture connected) -> {
-                    if (connected.isSuccess() || tries == 1 || !isAboutPorts(connected.cause())) {
-                        then.accept(connected);
+                    if (connected.isSuccess() || attemptsLeft == 1 || !isPortExhaustion(connected.cause())) {
+                        callback.accept(connected);
                     } else {
-                        fromNamedPort(socket, from, to, then, tries - 1);
+                        connectFromExplicitPort(bootstrap, source, destination, callback, attemptsLeft - 1);
                     }
                 });
     }
 
-    private static boolean isAboutPorts(Throwable failure) {
+    private static boolean isPortExhaustion(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .anyMatch(cause -> cause instanceof BindException || cause instanceof Errors.NativeIoException
-                        || String.valueOf(cause.getMessage()).contains(NONE_LEFT));
+                        || String.valueOf(cause.getMessage()).contains(EADDRNOTAVAIL_MESSAGE));
     }
 }

@@ -17,32 +17,32 @@ import jdk.net.ExtendedSocketOptions;
 @Sharable
 public final class TcpKeepAlive extends ChannelInitializer<Channel> {
 
-    public static final ChannelHandler NOTICED = new TcpKeepAlive();
+    public static final ChannelHandler INSTANCE = new TcpKeepAlive();
 
-    static final int SILENT_SECONDS = 60;
+    static final int IDLE_SECONDS = 60;
     /** Together the probes take longer than plugging a cable back in. */
-    private static final int SECONDS_BETWEEN = 15;
-    private static final int QUESTIONS = 8;
+    private static final int PROBE_INTERVAL_SECONDS = 15;
+    private static final int PROBE_COUNT = 8;
 
     private TcpKeepAlive() {}
 
     @Override
     protected void initChannel(Channel connection) {
         if (connection instanceof EpollSocketChannel) {
-            set(connection, EpollChannelOption.TCP_KEEPIDLE, EpollChannelOption.TCP_KEEPINTVL,
+            configure(connection, EpollChannelOption.TCP_KEEPIDLE, EpollChannelOption.TCP_KEEPINTVL,
                     EpollChannelOption.TCP_KEEPCNT);
         } else {
-            set(connection, NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE),
+            configure(connection, NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE),
                     NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL),
                     NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT));
         }
     }
 
-    private static void set(Channel connection, ChannelOption<Integer> idle, ChannelOption<Integer> interval,
+    private static void configure(Channel connection, ChannelOption<Integer> idle, ChannelOption<Integer> interval,
             ChannelOption<Integer> count) {
-        connection.config().setOption(idle, SILENT_SECONDS);
-        connection.config().setOption(interval, SECONDS_BETWEEN);
-        connection.config().setOption(count, QUESTIONS);
+        connection.config().setOption(idle, IDLE_SECONDS);
+        connection.config().setOption(interval, PROBE_INTERVAL_SECONDS);
+        connection.config().setOption(count, PROBE_COUNT);
         connection.config().setOption(ChannelOption.SO_KEEPALIVE, true);
     }
 }

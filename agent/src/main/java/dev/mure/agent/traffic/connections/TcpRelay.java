@@ -14,14 +14,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class TcpRelay {
 
-    private final Channel one;
-    private final Channel other;
+    private final Channel first;
+    private final Channel second;
     private final CompletableFuture<Void> end = new CompletableFuture<>();
-    private int speaking = 2;
+    private int openDirections = 2;
 
-    private TcpRelay(Channel one, Channel other) {
-        this.one = one;
-        this.other = other;
+    private TcpRelay(Channel first, Channel second) {
+        this.first = first;
+        this.second = second;
     }
 
     /**
@@ -30,74 +30,74 @@ public final class TcpRelay {
      * @return a future that completes when both sides have half-closed, leaving the channels open, and fails if the
      *     channels were reset
      */
-    public static CompletableFuture<Void> between(Channel one, Channel other) {
-        TcpRelay relay = new TcpRelay(one, other);
-        one.pipeline().addLast(relay.new Side(other));
-        other.pipeline().addLast(relay.new Side(one));
-        if (one.isActive() && other.isActive()) {
-            one.config().setAutoRead(other.isWritable());
-            other.config().setAutoRead(one.isWritable());
+    public static CompletableFuture<Void> between(Channel first, Channel second) {
+        TcpRelay relay = new TcpRelay(first, second);
+        first.pipeline().addLast(relay.new Forwarder(second));
+        second.pipeline().addLast(relay.new Forwarder(first));
+        if (first.isActive() && second.isActive()) {
+            first.config().setAutoRead(second.isWritable());
+            second.config().setAutoRead(first.isWritable());
         } else {
-            relay.breakOff(new ClosedChannelException());
+            relay.abort(new ClosedChannelException());
         }
         return relay.end;
     }
 
-    private void saidAll(ChannelFuture passedOn) {
-        if (!passedOn.isSuccess()) {
-            breakOff(passedOn.cause());
-        } else if (--speaking == 0 && !end.isDone()) {
-            one.pipeline().remove(Side.class);
-            other.pipeline().remove(Side.class);
+    private void onHalfCloseWritten(ChannelFuture written) {
+        if (!written.isSuccess()) {
+            abort(written.cause());
+        } else if (--openDirections == 0 && !end.isDone()) {
+            first.pipeline().remove(Forwarder.class);
+            second.pipeline().remove(Forwarder.class);
             end.complete(null);
         }
     }
 
-    private void breakOff(Throwable why) {
+    private void abort(Throwable cause) {
         if (!end.isDone()) {
-            end.completeExceptionally(why);
-            ProxyChannels.reset(one);
-            ProxyChannels.reset(other);
+            end.completeExceptionally(cause);
+            ProxyChannels.reset(first);
+            ProxyChannels.reset(second);
         }
     }
 
     /** Forwards the inbound data of one channel to the other. */
-    private final class Side extends ChannelInboundHandlerAdapter {
+    private final class Forwarder extends ChannelInboundHandlerAdapter {
 
-        private final Channel listener;
+        private final Channel destination;
 
-        Side(Channel listener) {
-            this.listener = listener;
+        Forwarder(Channel destination) {
+            this.destination = destination;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             if (message == HalfClose.END) {
-                HalfClose end = speaking == 1 ? HalfClose.LAST : HalfClose.END;
-                var _ = listener.writeAndFlush(end).addListener((ChannelFuture passedOn) -> saidAll(passedOn));
+                HalfClose end = openDirections == 1 ? HalfClose.LAST : HalfClose.END;
+                var _ = destination.writeAndFlush(end).addListener((ChannelFuture written) -> onHalfCloseWritten(written));
             } else {
-                var _ = listener.write(message);
+                var _ = destination.write(message);
             }
         }
 
         @Override
         public void channelReadComplete(ChannelHandlerContext context) {
-            listener.flush();
+            destination.flush();
         }
 
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext context) {
-            listener.config().setAutoRead(context.channel().isWritable());
+            destination.config().setAutoRead(context.channel().isWritable());
         }
 
         @Override
         public void channelInactive(ChannelHandlerContext context) {
-            breakOff(new ClosedChannelException());
+            abort(new ClosedChannelException());
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            breakOff(cause);
+            abort(cause);
         }
     }
 }

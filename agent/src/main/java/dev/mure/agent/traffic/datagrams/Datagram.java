@@ -11,20 +11,20 @@ import io.netty.channel.Channel;
 public record Datagram(int flow, ByteBuf content) {
 
     /** The size of the frame header (the flow id) that precedes the payload. */
-    static final int HEAD_BYTES = Integer.BYTES;
+    static final int HEADER_BYTES = Integer.BYTES;
     static final int MAX_BYTES = 0xFFFF;
 
-    static boolean isPossible(int frameBytes) {
-        return frameBytes >= HEAD_BYTES && frameBytes <= HEAD_BYTES + MAX_BYTES;
+    static boolean isValidLength(int frameBytes) {
+        return frameBytes >= HEADER_BYTES && frameBytes <= HEADER_BYTES + MAX_BYTES;
     }
 
     /** Reads the next frame. */
     static Datagram read(ByteBuf in, int frameBytes) {
-        return new Datagram(in.readInt(), in.readRetainedSlice(frameBytes - HEAD_BYTES));
+        return new Datagram(in.readInt(), in.readRetainedSlice(frameBytes - HEADER_BYTES));
     }
 
     /** Sends the datagram, or drops it if the other agent cannot keep up, as any network may. */
-    void passOn(Channel channel) {
+    void sendOrDrop(Channel channel) {
         if (channel.isWritable()) {
             var _ = channel.writeAndFlush(this);
         } else {

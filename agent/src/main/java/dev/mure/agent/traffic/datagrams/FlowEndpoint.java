@@ -8,8 +8,8 @@ import io.netty.buffer.ByteBuf;
 public interface FlowEndpoint {
 
     /** Sends a datagram to this endpoint and releases the buffer. */
-    void take(ByteBuf datagram);
+    void send(ByteBuf datagram);
 
     /** Signals that the other side of the flow has closed: it neither receives nor sends any more. Idempotent. */
-    void end();
+    void onPeerClosed();
 }

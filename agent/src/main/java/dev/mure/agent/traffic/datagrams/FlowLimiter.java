@@ -9,50 +9,50 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FlowLimiter {
 
     /** Each flow has a socket, which uses up one of the node's ephemeral ports. */
-    private static final int MOST = 10_000;
-    private static final Duration SILENCE = Duration.ofSeconds(60);
-    private static final int MOST_EARLY_BYTES = 16 << 20;
+    private static final int MAX_FLOWS = 10_000;
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+    private static final int MAX_PENDING_BYTES = 16 << 20;
 
-    private final IdleTracker<UdpFlow> silent;
-    private final Duration silence;
-    private final AtomicInteger earlyBytes = new AtomicInteger();
+    private final IdleTracker<UdpFlow> idleTracker;
+    private final Duration idleTimeout;
+    private final AtomicInteger pendingBytes = new AtomicInteger();
 
-    public FlowLimiter(FileDescriptorBudget files) {
-        this(Math.min(MOST, files.flows()), SILENCE);
+    public FlowLimiter(FileDescriptorBudget budget) {
+        this(Math.min(MAX_FLOWS, budget.maxFlows()), IDLE_TIMEOUT);
     }
 
-    public FlowLimiter(int most, Duration silence) {
-        silent = new IdleTracker<>(most);
-        this.silence = silence;
+    public FlowLimiter(int maxFlows, Duration idleTimeout) {
+        idleTracker = new IdleTracker<>(maxFlows);
+        this.idleTimeout = idleTimeout;
     }
 
     /** Records activity on a flow. */
-    void note(UdpFlow flow) {
-        silent.add(flow).ifPresent(UdpFlow::closeSoon);
+    void touch(UdpFlow flow) {
+        idleTracker.touch(flow).ifPresent(UdpFlow::closeAsync);
     }
 
     void remove(UdpFlow flow) {
-        silent.remove(flow);
+        idleTracker.remove(flow);
     }
 
     /** Closes the flows that have been idle for too long. */
-    public void tidy() {
-        silent.takeThoseFor(silence).forEach(UdpFlow::closeSoon);
+    public void closeIdle() {
+        idleTracker.removeIdle(idleTimeout).forEach(UdpFlow::closeAsync);
     }
 
     /**
      * Reserves buffer space for a datagram whose flow has no task yet. If this returns true, {@link #release} must
      * follow.
      */
-    boolean keep(int bytes) {
-        boolean room = earlyBytes.addAndGet(bytes) <= MOST_EARLY_BYTES;
-        if (!room) {
-            letGo(bytes);
+    boolean tryReserve(int bytes) {
+        boolean reserved = pendingBytes.addAndGet(bytes) <= MAX_PENDING_BYTES;
+        if (!reserved) {
+            release(bytes);
         }
-        return room;
+        return reserved;
     }
 
-    void letGo(int bytes) {
-        earlyBytes.addAndGet(-bytes);
+    void release(int bytes) {
+        pendingBytes.addAndGet(-bytes);
     }
 }

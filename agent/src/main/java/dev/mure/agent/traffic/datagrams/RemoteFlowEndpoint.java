@@ -9,15 +9,15 @@ import io.netty.channel.Channel;
  * @param flow the flow's id on the tunnel connection
  * @param onClose called when the local side of the flow has closed
  */
-public record RemoteFlowEndpoint(Channel channel, int flow, Runnable whenOver) implements FlowEndpoint {
+public record RemoteFlowEndpoint(Channel channel, int flow, Runnable onClose) implements FlowEndpoint {
 
     @Override
-    public void take(ByteBuf datagram) {
-        new Datagram(flow, datagram).passOn(channel);
+    public void send(ByteBuf datagram) {
+        new Datagram(flow, datagram).sendOrDrop(channel);
     }
 
     @Override
-    public void end() {
-        whenOver.run();
+    public void onPeerClosed() {
+        onClose.run();
     }
 }

@@ -18,13 +18,13 @@ import java.util.List;
 public final class TunnelFrameDecoder extends ByteToMessageDecoder {
 
     private static final int LENGTH_BYTES = 4;
-    private static final int MAX_MESSAGE = 4 << 10;
+    private static final int MAX_MESSAGE_BYTES = 4 << 10;
 
     private final Parser<? extends MessageLite> parser;
-    private boolean begins = true;
-    private boolean datagrams;
+    private boolean expectingMessage = true;
+    private boolean datagramMode;
     /** The bytes of the current frame that have not arrived yet. */
-    private int missing;
+    private int remainingBytes;
 
     /**
      * @param parser the parser of the protobuf messages
@@ -34,42 +34,42 @@ public final class TunnelFrameDecoder extends ByteToMessageDecoder {
     }
 
     /** Expects a protobuf message next, because no payload follows the last message. */
-    public void beginAnew() {
-        begins = true;
+    public void expectMessage() {
+        expectingMessage = true;
     }
 
     /** Switches the connection to datagram frames permanently. */
     public void expectDatagrams() {
-        datagrams = true;
+        datagramMode = true;
     }
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
             throws InvalidProtocolBufferException {
-        if (missing > 0) {
-            int length = Math.min(missing, in.readableBytes());
-            missing -= length;
+        if (remainingBytes > 0) {
+            int length = Math.min(remainingBytes, in.readableBytes());
+            remainingBytes -= length;
             out.add(in.readRetainedSlice(length));
         } else if (in.readableBytes() >= LENGTH_BYTES) {
             int length = in.getInt(in.readerIndex());
-            if (length < 0 || (begins && length > MAX_MESSAGE) || (datagrams && !Datagram.isPossible(length))) {
+            if (length < 0 || (expectingMessage && length > MAX_MESSAGE_BYTES) || (datagramMode && !Datagram.isValidLength(length))) {
                 throw new CorruptedFrameException("a frame of " + length + " bytes");
             }
-            if (datagrams) {
+            if (datagramMode) {
                 if (in.readableBytes() >= LENGTH_BYTES + length) {
                     in.skipBytes(LENGTH_BYTES);
                     out.add(Datagram.read(in, length));
                 }
-            } else if (!begins) {
+            } else if (!expectingMessage) {
                 in.skipBytes(LENGTH_BYTES);
-                missing = length;
+                remainingBytes = length;
                 if (length == 0) {
-                    begins = true;
+                    expectingMessage = true;
                     out.add(HalfClose.END);
                 }
             } else if (in.readableBytes() >= LENGTH_BYTES + length) {
                 in.skipBytes(LENGTH_BYTES);
-                begins = false;
+                expectingMessage = false;
                 out.add(parser.parseFrom(in.readSlice(length).nioBuffer()));
             }
         }

@@ -15,19 +15,19 @@ public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         switch (message) {
             case HalfClose _ -> {
-                var _ = context.write(length(context, 0), promise);
+                var _ = context.write(lengthPrefix(context, 0), promise);
             }
             case Datagram(int flow, ByteBuf content) -> {
-                var _ = context.write(length(context, Datagram.HEAD_BYTES + content.readableBytes()).writeInt(flow));
+                var _ = context.write(lengthPrefix(context, Datagram.HEADER_BYTES + content.readableBytes()).writeInt(flow));
                 var _ = context.write(content, promise);
             }
-            case MessageLite first -> {
-                var _ = context.write(length(context, first.getSerializedSize()));
-                var _ = context.write(Unpooled.wrappedBuffer(first.toByteArray()), promise);
+            case MessageLite controlMessage -> {
+                var _ = context.write(lengthPrefix(context, controlMessage.getSerializedSize()));
+                var _ = context.write(Unpooled.wrappedBuffer(controlMessage.toByteArray()), promise);
             }
             case ByteBuf bytes -> {
                 if (bytes.isReadable()) { // An empty frame would signal a half-close.
-                    var _ = context.write(length(context, bytes.readableBytes()));
+                    var _ = context.write(lengthPrefix(context, bytes.readableBytes()));
                 }
                 var _ = context.write(bytes, promise);
             }
@@ -37,7 +37,7 @@ public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
         }
     }
 
-    private static ByteBuf length(ChannelHandlerContext context, int bytes) {
+    private static ByteBuf lengthPrefix(ChannelHandlerContext context, int bytes) {
         return context.alloc().buffer(2 * Integer.BYTES).writeInt(bytes);
     }
 }

@@ -13,98 +13,98 @@ import java.util.Queue;
  */
 public final class UdpFlow implements FlowEndpoint {
 
-    private static final int MOST_EARLY = 8;
+    private static final int MAX_PENDING_DATAGRAMS = 8;
     /** The resolution with which the time of the last activity is recorded. */
-    private static final Duration NOTING = Duration.ofSeconds(1);
+    private static final Duration ACTIVITY_RESOLUTION = Duration.ofSeconds(1);
 
     private final EventLoop loop;
-    private final FlowLimiter flows;
+    private final FlowLimiter limiter;
     private final FlowEndpoint client;
-    private final Runnable whenRefused;
-    private final Queue<ByteBuf> early = new ArrayDeque<>();
+    private final Runnable onRejected;
+    private final Queue<ByteBuf> pending = new ArrayDeque<>();
     private Optional<FlowEndpoint> task = Optional.empty();
-    private long notedNanos;
-    private boolean over;
+    private long lastActiveNanos;
+    private boolean closed;
 
     /**
      * @param onRejected called when the flow closes because the task no longer accepts datagrams
      */
-    public UdpFlow(EventLoop loop, FlowLimiter flows, FlowEndpoint client, Runnable whenRefused) {
+    public UdpFlow(EventLoop loop, FlowLimiter limiter, FlowEndpoint client, Runnable onRejected) {
         this.loop = loop;
-        this.flows = flows;
+        this.limiter = limiter;
         this.client = client;
-        this.whenRefused = whenRefused;
-        notedNanos = System.nanoTime();
-        flows.note(this);
+        this.onRejected = onRejected;
+        lastActiveNanos = System.nanoTime();
+        limiter.touch(this);
     }
 
     /** Connects the flow to its task and flushes the buffered datagrams. */
-    public void reach(FlowEndpoint found) {
-        if (over) {
-            found.end();
+    public void attachTask(FlowEndpoint endpoint) {
+        if (closed) {
+            endpoint.onPeerClosed();
             return;
         }
-        task = Optional.of(found);
-        for (ByteBuf datagram = early.poll(); datagram != null; datagram = early.poll()) {
-            flows.letGo(datagram.readableBytes());
-            found.take(datagram);
+        task = Optional.of(endpoint);
+        for (ByteBuf datagram = pending.poll(); datagram != null; datagram = pending.poll()) {
+            limiter.release(datagram.readableBytes());
+            endpoint.send(datagram);
         }
     }
 
     /** Forwards a datagram from the client to the task. */
-    public void say(ByteBuf datagram) {
-        note();
+    public void sendToTask(ByteBuf datagram) {
+        recordActivity();
         if (task.isPresent()) {
-            task.get().take(datagram);
+            task.get().send(datagram);
             return;
         }
-        if (!over && early.size() < MOST_EARLY && flows.keep(datagram.readableBytes())) {
-            early.add(datagram.copy()); // The receive buffer is sized for the largest datagram.
+        if (!closed && pending.size() < MAX_PENDING_DATAGRAMS && limiter.tryReserve(datagram.readableBytes())) {
+            pending.add(datagram.copy()); // The receive buffer is sized for the largest datagram.
         }
         datagram.release();
     }
 
     /** Forwards a datagram from the task to the client. */
     @Override
-    public void take(ByteBuf datagram) {
-        note();
-        client.take(datagram);
+    public void send(ByteBuf datagram) {
+        recordActivity();
+        client.send(datagram);
     }
 
     /** Closes the flow because the task no longer accepts datagrams, or there is no task. */
     @Override
-    public void end() {
-        if (!over) {
-            whenRefused.run();
+    public void onPeerClosed() {
+        if (!closed) {
+            onRejected.run();
             close();
         }
     }
 
-    private void note() {
+    private void recordActivity() {
         long now = System.nanoTime();
-        if (!over && now - notedNanos > NOTING.toNanos()) {
-            notedNanos = now;
-            flows.note(this);
+        if (!closed && now - lastActiveNanos > ACTIVITY_RESOLUTION.toNanos()) {
+            lastActiveNanos = now;
+            limiter.touch(this);
         }
     }
 
     /** May be called from any thread. */
-    void closeSoon() {
+    void closeAsync() {
         loop.execute(this::close);
     }
 
     /** Closes the flow after an idle timeout, or when the client is gone. */
     public void close() {
-        if (over) {
+        if (closed) {
             return;
         }
-        over = true;
-        flows.remove(this);
-        for (ByteBuf datagram = early.poll(); datagram != null; datagram = early.poll()) {
-            flows.letGo(datagram.readableBytes());
+        closed = true;
+        limiter.remove(this);
+        for (ByteBuf datagram = pending.poll(); datagram != null; datagram = pending.poll()) {
+            limiter.release(datagram.readableBytes());
             datagram.release();
         }
-        task.ifPresent(FlowEndpoint::end);
-        client.end();
+        task.ifPresent(FlowEndpoint::onPeerClosed);
+        client.onPeerClosed();
     }
 }

@@ -64,13 +64,13 @@ public final class UdpSocket extends ChannelOutboundHandlerAdapter {
      * it.
      */
     private void sendEmptyToPeer() throws IOException {
-        try (DatagramChannel beside = DatagramChannel.open()) {
-            beside.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+        try (DatagramChannel temporary = DatagramChannel.open()) {
+            temporary.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             // Enabled only briefly, because the kernel may assign the port of a socket with this option to other
             // sockets.
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, true);
-            beside.bind(socket.getLocalAddress());
-            int _ = beside.send(ByteBuffer.allocate(0), socket.getRemoteAddress());
+            temporary.bind(socket.getLocalAddress());
+            int _ = temporary.send(ByteBuffer.allocate(0), socket.getRemoteAddress());
         } finally {
             socket.setOption(StandardSocketOptions.SO_REUSEADDR, false);
         }

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 public final class BindAddresses {
 
     /** Most hosts already run their own DNS servers, each bound to a specific address. */
-    private static final int NAMES = 53;
+    private static final int DNS_PORT = 53;
 
     private BindAddresses() {}
 
@@ -27,40 +27,40 @@ public final class BindAddresses {
      *
      * @param inUse true if another process uses the port at that address
      */
-    record Failed(Opening opening, String reason, boolean held) {}
+    record BindFailure(Binding binding, String reason, boolean inUse) {}
 
     /** Returns the ports to report as closed, sorted by number. */
-    static List<ClosedPort> closed(Set<Opening> open, List<Failed> failed) {
-        Map<PublishedPort, List<Opening>> answering = open.stream().collect(Collectors.groupingBy(Opening::port));
-        return failed.stream().collect(Collectors.groupingBy(one -> one.opening.port)).entrySet().stream()
-                .flatMap(port -> closed(port.getKey(), answering.getOrDefault(port.getKey(), List.of()),
+    static List<ClosedPort> closedPorts(Set<Binding> open, List<BindFailure> failed) {
+        Map<PublishedPort, List<Binding>> openByPort = open.stream().collect(Collectors.groupingBy(Binding::port));
+        return failed.stream().collect(Collectors.groupingBy(item -> item.binding.port)).entrySet().stream()
+                .flatMap(port -> closedPorts(port.getKey(), openByPort.getOrDefault(port.getKey(), List.of()),
                         port.getValue()).stream())
                 .sorted(Comparator.comparingInt(ClosedPort::getNumber).thenComparing(ClosedPort::getProtocol))
                 .toList();
     }
 
-    private static Optional<ClosedPort> closed(PublishedPort port, List<Opening> open, List<Failed> failed) {
+    private static Optional<ClosedPort> closedPorts(PublishedPort port, List<Binding> open, List<BindFailure> failed) {
         // Only an IPv4 binding counts: a process that binds all IPv4 addresses still leaves the IPv6 ones to the agent.
-        if (port.number() == NAMES && open.stream().anyMatch(Opening::isIpv4)) {
+        if (port.number() == DNS_PORT && open.stream().anyMatch(Binding::isIpv4)) {
             return Optional.empty();
         }
         // An address that cannot be bound for another reason, such as a tentative one, takes no traffic anyway.
-        List<Failed> relevant = failed.stream().filter(one -> one.held || open.isEmpty())
-                .sorted(Comparator.comparing((Failed one) -> !one.held).thenComparing(one -> one.opening.host()))
+        List<BindFailure> relevant = failed.stream().filter(item -> item.inUse || open.isEmpty())
+                .sorted(Comparator.comparing((BindFailure item) -> !item.inUse).thenComparing(item -> item.binding.host()))
                 .toList();
         return relevant.stream().findFirst().map(first -> ClosedPort.newBuilder()
                 .setProtocol(port.protocol())
                 .setNumber(port.number())
                 .setReason(first.reason)
-                .addAllAddresses(open.isEmpty() ? List.of() : relevant.stream().map(one -> one.opening.host()).toList())
+                .addAllAddresses(open.isEmpty() ? List.of() : relevant.stream().map(item -> item.binding.host()).toList())
                 .build());
     }
 
     /** Returns the configured bind addresses and interfaces that this host does not have, sorted. */
-    static List<String> missingAddresses(Set<PublishedPort> ports, Set<Opening> wanted) {
-        Set<PublishedPort> found = wanted.stream().map(Opening::port).collect(Collectors.toSet());
-        return ports.stream().filter(port -> !port.onlyAt().isEmpty() && !found.contains(port))
-                .map(PublishedPort::onlyAt).distinct().sorted().toList();
+    static List<String> missingAddresses(Set<PublishedPort> ports, Set<Binding> desired) {
+        Set<PublishedPort> boundPorts = desired.stream().map(Binding::port).collect(Collectors.toSet());
+        return ports.stream().filter(port -> !port.bindAddress().isEmpty() && !boundPorts.contains(port))
+                .map(PublishedPort::bindAddress).distinct().sorted().toList();
     }
 
     /**
@@ -68,7 +68,7 @@ public final class BindAddresses {
      *
      * @param address empty for all addresses
      */
-    public record Opening(PublishedPort port, Optional<InetAddress> address) {
+    public record Binding(PublishedPort port, Optional<InetAddress> address) {
 
         private boolean isIpv4() {
             return address.filter(Inet6Address.class::isInstance).isEmpty();
@@ -78,14 +78,14 @@ public final class BindAddresses {
             return address.map(InetAddress::getHostAddress).orElse("");
         }
 
-        InetSocketAddress socket() {
-            return address.map(one -> new InetSocketAddress(one, port.number()))
+        InetSocketAddress socketAddress() {
+            return address.map(item -> new InetSocketAddress(item, port.number()))
                     .orElseGet(() -> new InetSocketAddress(port.number()));
         }
 
         @Override
         public String toString() {
-            return port.onlyAt().isEmpty() && address.isPresent()
+            return port.bindAddress().isEmpty() && address.isPresent()
                     ? port + " at " + address.get().getHostAddress()
                     : port.toString();
         }
@@ -97,25 +97,25 @@ public final class BindAddresses {
      * @param addresses resolves an IP address or an interface name to this host's addresses, or to none if it is
      *     unknown here; an empty string resolves to all addresses
      */
-    static Set<Opening> wanted(Set<PublishedPort> ports, Function<String, List<InetAddress>> addresses) {
-        Map<String, List<InetAddress>> known = new HashMap<>();
-        Set<Opening> wanted = new HashSet<>();
+    static Set<Binding> desiredBindings(Set<PublishedPort> ports, Function<String, List<InetAddress>> addresses) {
+        Map<String, List<InetAddress>> resolved = new HashMap<>();
+        Set<Binding> desired = new HashSet<>();
         for (PublishedPort port : ports) {
-            if (port.onlyAt().isEmpty() && !needsAddresses(port)) {
-                wanted.add(new Opening(port, Optional.empty()));
+            if (port.bindAddress().isEmpty() && !needsPerAddressBinding(port)) {
+                desired.add(new Binding(port, Optional.empty()));
             } else {
-                known.computeIfAbsent(port.onlyAt(), addresses)
-                        .forEach(address -> wanted.add(new Opening(port, Optional.of(address))));
+                resolved.computeIfAbsent(port.bindAddress(), addresses)
+                        .forEach(address -> desired.add(new Binding(port, Optional.of(address))));
             }
         }
-        return wanted;
+        return desired;
     }
 
     /**
      * UDP and DNS ports are bound per address: a wildcard socket replies from a source address that the kernel chooses,
      * which may differ from the address that the client sent to.
      */
-    private static boolean needsAddresses(PublishedPort port) {
-        return port.isUdp() || port.number() == NAMES;
+    private static boolean needsPerAddressBinding(PublishedPort port) {
+        return port.isUdp() || port.number() == DNS_PORT;
     }
 }

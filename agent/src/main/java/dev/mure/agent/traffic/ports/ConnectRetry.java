@@ -1,6 +1,6 @@
 package dev.mure.agent.traffic.ports;
 
-import dev.mure.agent.traffic.ports.LoadBalancer.Way;
+import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
 import dev.mure.node.Deadline;
 import dev.mure.v1.RouteTarget;
 import io.netty.channel.EventLoop;
@@ -25,87 +25,87 @@ final class ConnectRetry<T> {
 
     /** Long enough for a task to replace another one; most clients wait longer. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
+    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(50);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofMillis(500);
 
     /** Makes one attempt to connect to a task. */
-    interface Attempt<T> {
+    interface Connector<T> {
 
-        CompletableFuture<T> reach(RouteTarget target, int port);
+        CompletableFuture<T> connect(RouteTarget target, int port);
     }
 
     /** The selected task and the connection to it. */
-    record Found<T>(Way.To way, T task) {}
+    record Connected<T>(Selection.Target selection, T connection) {}
 
     private final EventLoop loop;
     private final PublishedPort port;
-    private final LoadBalancer signpost;
-    private final Attempt<T> attempt;
-    private final CompletableFuture<Found<T>> found = new CompletableFuture<>();
-    private final Deadline deadline = Deadline.in(TIMEOUT);
+    private final LoadBalancer loadBalancer;
+    private final Connector<T> connector;
+    private final CompletableFuture<Connected<T>> result = new CompletableFuture<>();
+    private final Deadline deadline = Deadline.after(TIMEOUT);
     private final Set<String> tried = new HashSet<>();
-    private Duration pause = FIRST_PAUSE;
+    private Duration retryDelay = MIN_RETRY_DELAY;
 
-    private ConnectRetry(EventLoop loop, PublishedPort port, LoadBalancer signpost, Attempt<T> attempt) {
+    private ConnectRetry(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer, Connector<T> connector) {
         this.loop = loop;
         this.port = port;
-        this.signpost = signpost;
-        this.attempt = attempt;
+        this.loadBalancer = loadBalancer;
+        this.connector = connector;
     }
 
     /** Starts connecting. The future fails if no task accepts. */
-    static <T> CompletableFuture<Found<T>> begin(EventLoop loop, PublishedPort port, LoadBalancer signpost,
-            Attempt<T> attempt) {
-        ConnectRetry<T> search = new ConnectRetry<>(loop, port, signpost, attempt);
-        search.seek();
-        return search.found;
+    static <T> CompletableFuture<Connected<T>> start(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer,
+            Connector<T> connector) {
+        ConnectRetry<T> retry = new ConnectRetry<>(loop, port, loadBalancer, connector);
+        retry.tryNext();
+        return retry.result;
     }
 
-    private void seek() {
-        if (deadline.isOver()) {
+    private void tryNext() {
+        if (deadline.isExpired()) {
             fail();
             return;
         }
-        switch (signpost.next(port, tried)) {
-            case Way.To way -> {
-                var _ = attempt.reach(way.target(), way.port())
-                        .whenComplete((task, failure) -> arrive(way, task, failure));
+        switch (loadBalancer.select(port, tried)) {
+            case Selection.Target selection -> {
+                var _ = connector.connect(selection.target(), selection.port())
+                        .whenComplete((connection, failure) -> onAttemptFinished(selection, connection, failure));
             }
-            case Way.Later _ -> waitForTask();
-            case Way.Nowhere _ -> fail();
+            case Selection.Wait _ -> waitForTask();
+            case Selection.Unavailable _ -> fail();
         }
     }
 
     private void fail() {
-        found.completeExceptionally(new IOException("no task serves"));
+        result.completeExceptionally(new IOException("no task serves"));
     }
 
-    private void arrive(Way.To way, T task, Throwable failure) {
+    private void onAttemptFinished(Selection.Target selection, T connection, Throwable failure) {
         if (failure == null) {
-            found.complete(new Found<>(way, task));
-            signpost.arrived(way);
+            result.complete(new Connected<>(selection, connection));
+            loadBalancer.onConnected(selection);
             return;
         }
-        if (signpost.failed(way)) {
-            log.info("Port {}: task {} does not take connections: {}", port, way.target().getTaskId(),
+        if (loadBalancer.onFailed(selection)) {
+            log.info("Port {}: task {} does not take connections: {}", port, selection.target().getTaskId(),
                     failure.getMessage());
         }
-        tried.add(way.target().getTaskId());
-        seek();
+        tried.add(selection.target().getTaskId());
+        tryNext();
     }
 
     private void waitForTask() {
-        if (!signpost.beginToWait(port)) {
+        if (!loadBalancer.tryStartWaiting(port)) {
             fail();
             return;
         }
         var _ = loop.schedule(() -> {
-            signpost.endToWait(port);
+            loadBalancer.stopWaiting(port);
             if (!tried.isEmpty()) { // Back off only after failed attempts, which are costly.
-                pause = pause.compareTo(LONGEST_PAUSE) < 0 ? pause.multipliedBy(2) : LONGEST_PAUSE;
+                retryDelay = retryDelay.compareTo(MAX_RETRY_DELAY) < 0 ? retryDelay.multipliedBy(2) : MAX_RETRY_DELAY;
                 tried.clear();
             }
-            seek();
-        }, pause.toMillis(), TimeUnit.MILLISECONDS);
+            tryNext();
+        }, retryDelay.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

@@ -22,35 +22,35 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class LoadBalancer {
 
     /** The time for which a task that refused a connection is deprioritized. */
-    private static final Duration MISTRUST = Duration.ofSeconds(5);
+    private static final Duration PENALTY_DURATION = Duration.ofSeconds(5);
 
     private static final int MAX_WAITING = 5_000;
 
     /** The result of selecting a task. */
-    sealed interface Way {
+    sealed interface Selection {
 
         /** Connect to this task. {@link #onConnected} or {@link #onFailed} must follow. */
-        record To(String serviceId, RouteTarget target, int port) implements Way {}
+        record Target(String serviceId, RouteTarget target, int port) implements Selection {}
 
         /** No task is available now, but one is expected soon. */
-        record Later() implements Way {}
+        record Wait() implements Selection {}
 
         /** No task is available or expected. */
-        record Nowhere() implements Way {}
+        record Unavailable() implements Selection {}
     }
 
-    private record Trip(String serviceId, String taskId) {}
+    private record TaskKey(String serviceId, String taskId) {}
 
     /** The tasks that have left the routes but still have connection attempts in flight. */
-    private record Leftovers(Set<Trip> trips, CompletableFuture<Void> arrived) {}
+    private record PendingDrain(Set<TaskKey> tasks, CompletableFuture<Void> drained) {}
 
     private final String nodeId;
     private final ReentrantLock lock = new ReentrantLock();
     // Guarded by lock.
-    private final Map<Trip, Integer> onTheWay = new HashMap<>();
-    private final List<Leftovers> leftovers = new ArrayList<>();
-    private final Map<String, Integer> turns = new HashMap<>();
-    private final Map<String, Long> mistrustedUntil = new HashMap<>();
+    private final Map<TaskKey, Integer> inFlight = new HashMap<>();
+    private final List<PendingDrain> pendingDrains = new ArrayList<>();
+    private final Map<String, Integer> roundRobinCounters = new HashMap<>();
+    private final Map<String, Long> penalizedUntil = new HashMap<>();
     private final AtomicInteger waitingConnections = new AtomicInteger();
     /**
      * Counted separately, because flows can be created in any number from spoofed addresses and must not crowd out TCP
@@ -70,23 +70,23 @@ public final class LoadBalancer {
     }
 
     /** Applies new routes. The future completes when no connection attempt uses older routes any more. */
-    public CompletableFuture<Void> follow(PortTable next) {
-        Leftovers left = new Leftovers(new HashSet<>(), new CompletableFuture<>());
-        List<Leftovers> done;
+    public CompletableFuture<Void> applyRoutes(PortTable newTable) {
+        PendingDrain drain = new PendingDrain(new HashSet<>(), new CompletableFuture<>());
+        List<PendingDrain> completed;
         lock.lock();
         try {
-            table = next;
-            turns.keySet().retainAll(next.routes().services().keySet());
-            left.trips.addAll(onTheWay.keySet());
-            leftovers.add(left);
+            table = newTable;
+            roundRobinCounters.keySet().retainAll(newTable.routes().services().keySet());
+            drain.tasks.addAll(inFlight.keySet());
+            pendingDrains.add(drain);
             // A task may have returned to the routes.
-            leftovers.forEach(those -> those.trips.removeIf(trip -> next.leadsTo(trip.serviceId, trip.taskId)));
-            done = takeDone();
+            pendingDrains.forEach(pending -> pending.tasks.removeIf(key -> newTable.hasTarget(key.serviceId, key.taskId)));
+            completed = removeCompleted();
         } finally {
             lock.unlock();
         }
-        done.forEach(those -> those.arrived.complete(null));
-        return left.arrived;
+        completed.forEach(pending -> pending.drained.complete(null));
+        return drain.drained;
     }
 
     /**
@@ -95,20 +95,20 @@ public final class LoadBalancer {
      * @param port the published port that received the connection
      * @param tried the ids of the tasks that have not accepted it
      */
-    Way next(PublishedPort port, Set<String> tried) {
+    Selection select(PublishedPort port, Set<String> tried) {
         lock.lock();
         try {
             Destination destination = table.ports().get(port);
             if (destination == null) {
-                return new Way.Nowhere();
+                return new Selection.Unavailable();
             }
             String serviceId = destination.route().getServiceId();
             long now = System.nanoTime();
-            mistrustedUntil.values().removeIf(until -> until - now < 0);
-            Optional<RouteTarget> target = TargetSelector.next(destination.route().getTargetsList(),
-                    turns.merge(serviceId, 1, Integer::sum),
-                    possible -> !tried.contains(possible.getTaskId()) && isReachable(possible, destination),
-                    mistrusted -> mistrustedUntil.containsKey(mistrusted.getTaskId()));
+            penalizedUntil.values().removeIf(until -> until - now < 0);
+            Optional<RouteTarget> target = TargetSelector.select(destination.route().getTargetsList(),
+                    roundRobinCounters.merge(serviceId, 1, Integer::sum),
+                    candidate -> !tried.contains(candidate.getTaskId()) && isReachable(candidate, destination),
+                    candidate -> penalizedUntil.containsKey(candidate.getTaskId()));
             if (target.isEmpty()) {
                 target = destination.route().getAwayList().stream()
                         .filter(away -> !tried.contains(away.getTaskId())
@@ -117,31 +117,31 @@ public final class LoadBalancer {
                         .findFirst();
             }
             if (target.isEmpty()) {
-                return mayComeSoon(destination) ? new Way.Later() : new Way.Nowhere();
+                return isTaskExpected(destination) ? new Selection.Wait() : new Selection.Unavailable();
             }
-            onTheWay.merge(new Trip(serviceId, target.get().getTaskId()), 1, Integer::sum);
-            return new Way.To(serviceId, target.get(), destination.port().getTargetPort());
+            inFlight.merge(new TaskKey(serviceId, target.get().getTaskId()), 1, Integer::sum);
+            return new Selection.Target(serviceId, target.get(), destination.port().getTargetPort());
         } finally {
             lock.unlock();
         }
     }
 
     /** Returns true if an earlier selection is still valid under the current routes. */
-    boolean leads(PublishedPort port, Way.To way) {
+    boolean isStillValid(PublishedPort port, Selection.Target selection) {
         Destination destination = table.ports().get(port);
         return destination != null
-                && destination.route().getServiceId().equals(way.serviceId)
-                && destination.port().getTargetPort() == way.port
+                && destination.route().getServiceId().equals(selection.serviceId)
+                && destination.port().getTargetPort() == selection.port
                 && destination.route().getTargetsList().stream()
-                        .anyMatch(target -> target.getTaskId().equals(way.target.getTaskId())
+                        .anyMatch(target -> target.getTaskId().equals(selection.target.getTaskId())
                                 && isReachable(target, destination));
     }
 
     /** Deprioritizes a task that accepted traffic earlier but no longer does. */
-    void mistrust(Way.To way) {
+    void penalize(Selection.Target selection) {
         lock.lock();
         try {
-            mistrustedUntil.put(way.target.getTaskId(), System.nanoTime() + MISTRUST.toNanos());
+            penalizedUntil.put(selection.target.getTaskId(), System.nanoTime() + PENALTY_DURATION.toNanos());
         } finally {
             lock.unlock();
         }
@@ -151,19 +151,19 @@ public final class LoadBalancer {
      * Registers a client that waits for an expected task. Returns false if too many are waiting; otherwise
      * {@link #stopWaiting} must follow.
      */
-    boolean beginToWait(PublishedPort port) {
-        boolean room = waiting(port).incrementAndGet() <= MAX_WAITING;
-        if (!room) {
-            endToWait(port);
+    boolean tryStartWaiting(PublishedPort port) {
+        boolean admitted = waitingCounter(port).incrementAndGet() <= MAX_WAITING;
+        if (!admitted) {
+            stopWaiting(port);
         }
-        return room;
+        return admitted;
     }
 
-    void endToWait(PublishedPort port) {
-        waiting(port).decrementAndGet();
+    void stopWaiting(PublishedPort port) {
+        waitingCounter(port).decrementAndGet();
     }
 
-    private AtomicInteger waiting(PublishedPort port) {
+    private AtomicInteger waitingCounter(PublishedPort port) {
         return port.isUdp() ? waitingFlows : waitingConnections;
     }
 
@@ -171,7 +171,7 @@ public final class LoadBalancer {
      * Returns false if tasks are serving, but only on other nodes that this port cannot use: that will not change, so
      * an external load balancer must see the failure immediately.
      */
-    private boolean mayComeSoon(Destination destination) {
+    private boolean isTaskExpected(Destination destination) {
         List<RouteTarget> targets = destination.route().getTargetsList();
         return destination.route().getTasksExpected()
                 && (targets.isEmpty() || targets.stream().anyMatch(target -> isReachable(target, destination)));
@@ -184,38 +184,38 @@ public final class LoadBalancer {
     }
 
     /** Records that the task has accepted the connection. */
-    void arrived(Way.To way) {
-        end(way, false);
+    void onConnected(Selection.Target selection) {
+        finishAttempt(selection, false);
     }
 
     /**
      * Records that the task has not accepted the connection. Returns true if the task was not already deprioritized.
      */
-    boolean failed(Way.To way) {
-        return end(way, true);
+    boolean onFailed(Selection.Target selection) {
+        return finishAttempt(selection, true);
     }
 
-    private boolean end(Way.To way, boolean failed) {
-        List<Leftovers> done;
-        boolean news;
+    private boolean finishAttempt(Selection.Target selection, boolean failed) {
+        List<PendingDrain> completed;
+        boolean newlyPenalized;
         lock.lock();
         try {
-            Trip trip = new Trip(way.serviceId, way.target.getTaskId());
-            news = failed && mistrustedUntil.put(trip.taskId, System.nanoTime() + MISTRUST.toNanos()) == null;
-            if (onTheWay.computeIfPresent(trip, (_, count) -> count == 1 ? null : count - 1) == null) {
-                leftovers.forEach(those -> those.trips.remove(trip));
+            TaskKey key = new TaskKey(selection.serviceId, selection.target.getTaskId());
+            newlyPenalized = failed && penalizedUntil.put(key.taskId, System.nanoTime() + PENALTY_DURATION.toNanos()) == null;
+            if (inFlight.computeIfPresent(key, (_, count) -> count == 1 ? null : count - 1) == null) {
+                pendingDrains.forEach(pending -> pending.tasks.remove(key));
             }
-            done = takeDone();
+            completed = removeCompleted();
         } finally {
             lock.unlock();
         }
-        done.forEach(those -> those.arrived.complete(null));
-        return news;
+        completed.forEach(pending -> pending.drained.complete(null));
+        return newlyPenalized;
     }
 
-    private List<Leftovers> takeDone() {
-        List<Leftovers> done = leftovers.stream().filter(those -> those.trips.isEmpty()).toList();
-        leftovers.removeAll(done);
-        return done;
+    private List<PendingDrain> removeCompleted() {
+        List<PendingDrain> completed = pendingDrains.stream().filter(pending -> pending.tasks.isEmpty()).toList();
+        pendingDrains.removeAll(completed);
+        return completed;
     }
 }

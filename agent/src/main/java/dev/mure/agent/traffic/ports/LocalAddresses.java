@@ -20,7 +20,7 @@ public final class LocalAddresses {
      * The agent's DNS server needs its port on the mesh interface for itself, and no client connects to the hairpin
      * interface.
      */
-    private static final Set<String> LEFT_OUT = Set.of(NodeNetworks.MESH_INTERFACE, PortRules.LOOP_INTERFACE);
+    private static final Set<String> EXCLUDED_INTERFACES = Set.of(NodeNetworks.MESH_INTERFACE, PortRules.HAIRPIN_INTERFACE);
 
     private LocalAddresses() {}
 
@@ -28,18 +28,18 @@ public final class LocalAddresses {
      * Resolves an IP address or an interface name to this host's addresses; to none if it does not belong to this host.
      * An empty string resolves to all addresses.
      */
-    public static List<InetAddress> of(String text) {
-        if (text.isEmpty()) {
+    public static List<InetAddress> of(String addressOrInterface) {
+        if (addressOrInterface.isEmpty()) {
             return all();
         }
         try {
-            InetAddress address = InetAddress.ofLiteral(text);
+            InetAddress address = InetAddress.ofLiteral(addressOrInterface);
             return address.isLoopbackAddress() || address.isAnyLocalAddress()
                     || NetworkInterface.getByInetAddress(address) != null ? List.of(address) : List.of();
         } catch (IllegalArgumentException e) {
-            return ofInterface(text);
+            return ofInterface(addressOrInterface);
         } catch (SocketException e) {
-            log.debug("{} can't be looked up", text, e);
+            log.debug("{} can't be looked up", addressOrInterface, e);
             return List.of();
         }
     }
@@ -47,9 +47,9 @@ public final class LocalAddresses {
     private static List<InetAddress> all() {
         try {
             return NetworkInterface.networkInterfaces()
-                    .filter(found -> !LEFT_OUT.contains(found.getName()))
+                    .filter(networkInterface -> !EXCLUDED_INTERFACES.contains(networkInterface.getName()))
                     .flatMap(NetworkInterface::inetAddresses)
-                    .filter(address -> !isOfALink(address))
+                    .filter(address -> !isIpv6LinkLocal(address))
                     .toList();
         } catch (SocketException e) {
             log.debug("Interfaces can't be looked up", e);
@@ -61,14 +61,14 @@ public final class LocalAddresses {
      * These addresses are skipped: no client uses them to reach a service, and every engine bridge has one, which
      * cannot be bound at first.
      */
-    private static boolean isOfALink(InetAddress address) {
+    private static boolean isIpv6LinkLocal(InetAddress address) {
         return address instanceof Inet6Address && address.isLinkLocalAddress();
     }
 
     private static List<InetAddress> ofInterface(String name) {
         try {
-            NetworkInterface found = NetworkInterface.getByName(name);
-            return found == null ? List.of() : found.inetAddresses().toList();
+            NetworkInterface networkInterface = NetworkInterface.getByName(name);
+            return networkInterface == null ? List.of() : networkInterface.inetAddresses().toList();
         } catch (SocketException e) {
             log.debug("{} can't be looked up", name, e);
             return List.of();

@@ -1,6 +1,6 @@
 package dev.mure.agent.traffic.ports;
 
-import dev.mure.agent.traffic.ports.BindAddresses.Opening;
+import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.v1.ClosedPort;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -29,33 +29,33 @@ public final class PortListeners implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(PortListeners.class);
 
     /** Polling is needed because another process may release a port, or an interface may get an address. */
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration LOOK_LIMIT = Duration.ofSeconds(2);
+    private static final Duration RECONCILE_TIMEOUT = Duration.ofSeconds(2);
 
     /** Finding the owner of a port scans all processes, so the result is reused for this many attempts. */
-    private static final int TRIES_FOR_ONE_HOLDER = 10;
+    private static final int ATTEMPTS_PER_OWNER_LOOKUP = 10;
 
-    private final Supplier<Set<PublishedPort>> wanted;
-    private final Function<Opening, ChannelFuture> listen;
+    private final Supplier<Set<PublishedPort>> desiredPorts;
+    private final Function<Binding, ChannelFuture> listen;
     private final Semaphore changes = new Semaphore(0);
-    private final BlockingQueue<CountDownLatch> waiting = new LinkedBlockingQueue<>();
+    private final BlockingQueue<CountDownLatch> waiters = new LinkedBlockingQueue<>();
     private final Thread thread = Thread.ofVirtual().name("published-ports").unstarted(this::run);
     // Accessed only by the reconcile thread.
-    private final Map<Opening, Channel> open = new HashMap<>();
-    private final Map<Opening, Failure> failed = new HashMap<>();
+    private final Map<Binding, Channel> listeners = new HashMap<>();
+    private final Map<Binding, Failure> failures = new HashMap<>();
 
-    private volatile List<ClosedPort> closed = List.of();
+    private volatile List<ClosedPort> closedPorts = List.of();
     private volatile List<String> missingAddresses = List.of();
 
     /** The reason why a port is not open, and the number of attempts. */
-    private record Failure(int tries, BindAddresses.Failed cause) {}
+    private record Failure(int attempts, BindAddresses.BindFailure cause) {}
 
     /**
      * @param listen binds a port at one address and proxies its traffic
      */
-    public PortListeners(Supplier<Set<PublishedPort>> wanted, Function<Opening, ChannelFuture> listen) {
-        this.wanted = wanted;
+    public PortListeners(Supplier<Set<PublishedPort>> desiredPorts, Function<Binding, ChannelFuture> listen) {
+        this.desiredPorts = desiredPorts;
         this.listen = listen;
     }
 
@@ -64,59 +64,59 @@ public final class PortListeners implements AutoCloseable {
     }
 
     /** Signals that the desired ports may have changed. Does not block. */
-    public void changed() {
+    public void requestReconcile() {
         changes.release();
     }
 
     /** Like {@link #requestReconcile}, but waits until the reconciliation has run. */
-    public void lookNow() throws InterruptedException {
-        CountDownLatch looked = new CountDownLatch(1);
-        waiting.add(looked);
-        changed();
-        boolean _ = looked.await(LOOK_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    public void reconcileNow() throws InterruptedException {
+        CountDownLatch reconciled = new CountDownLatch(1);
+        waiters.add(reconciled);
+        requestReconcile();
+        boolean _ = reconciled.await(RECONCILE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void run() {
         try {
             while (true) {
-                List<CountDownLatch> awaiting = new ArrayList<>();
-                waiting.drainTo(awaiting);
-                look();
-                awaiting.forEach(CountDownLatch::countDown);
-                boolean _ = changes.tryAcquire(LOOK.toMillis(), TimeUnit.MILLISECONDS);
+                List<CountDownLatch> currentWaiters = new ArrayList<>();
+                waiters.drainTo(currentWaiters);
+                reconcile();
+                currentWaiters.forEach(CountDownLatch::countDown);
+                boolean _ = changes.tryAcquire(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
                 changes.drainPermits();
             }
         } catch (InterruptedException e) {
-            open.values().forEach(listener -> listener.close().awaitUninterruptibly());
+            listeners.values().forEach(listener -> listener.close().awaitUninterruptibly());
         }
     }
 
-    private void look() throws InterruptedException {
-        Set<PublishedPort> ports = wanted.get();
-        Set<Opening> now = BindAddresses.wanted(ports, LocalAddresses::of);
-        failed.keySet().retainAll(now);
-        for (Map.Entry<Opening, Channel> known : open.entrySet()) {
-            if (!now.contains(known.getKey())) {
-                letGo(known.getValue()); // Free the port for another address or for the engine.
+    private void reconcile() throws InterruptedException {
+        Set<PublishedPort> ports = desiredPorts.get();
+        Set<Binding> current = BindAddresses.desiredBindings(ports, LocalAddresses::of);
+        failures.keySet().retainAll(current);
+        for (Map.Entry<Binding, Channel> entry : listeners.entrySet()) {
+            if (!current.contains(entry.getKey())) {
+                closeAndAwaitRelease(entry.getValue()); // Free the port for another address or for the engine.
             }
         }
-        open.keySet().retainAll(now);
-        for (Opening opening : now) {
-            if (!open.containsKey(opening)) {
-                open(opening);
+        listeners.keySet().retainAll(current);
+        for (Binding binding : current) {
+            if (!listeners.containsKey(binding)) {
+                bind(binding);
             }
         }
-        closed = BindAddresses.closed(open.keySet(),
-                failed.values().stream().filter(failure -> failure.tries > 1).map(Failure::cause).toList());
-        missingAddresses = BindAddresses.missingAddresses(ports, now);
+        closedPorts = BindAddresses.closedPorts(listeners.keySet(),
+                failures.values().stream().filter(failure -> failure.attempts > 1).map(Failure::cause).toList());
+        missingAddresses = BindAddresses.missingAddresses(ports, current);
     }
 
     /**
      * Returns the ports that failed to open in at least two consecutive attempts. One failure is ignored, because this
      * agent may be taking over from its predecessor.
      */
-    public List<ClosedPort> closed() {
-        return closed;
+    public List<ClosedPort> closedPorts() {
+        return closedPorts;
     }
 
     /** Returns the configured bind addresses and interfaces that this host does not have. */
@@ -128,40 +128,40 @@ public final class PortListeners implements AutoCloseable {
      * Closes a listener and waits until its port is free. Java releases the socket only at the event loop's next
      * select, which happens before the loop runs a task that was not yet due at the previous select.
      */
-    private static void letGo(Channel listener) throws InterruptedException {
+    private static void closeAndAwaitRelease(Channel listener) throws InterruptedException {
         var _ = listener.close().await();
         var _ = listener.eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).await();
     }
 
-    private void open(Opening opening) throws InterruptedException {
-        ChannelFuture bound = listen.apply(opening).await();
+    private void bind(Binding binding) throws InterruptedException {
+        ChannelFuture bound = listen.apply(binding).await();
         if (bound.isSuccess()) {
-            open.put(opening, bound.channel());
-            if (failed.remove(opening) != null) {
-                log.info("Port {} is free now and answers here too", opening);
+            listeners.put(binding, bound.channel());
+            if (failures.remove(binding) != null) {
+                log.info("Port {} is free now and answers here too", binding);
             }
         } else {
-            Failure before = failed.get(opening);
-            Failure now = before != null && before.tries % TRIES_FOR_ONE_HOLDER != 0
-                    ? new Failure(before.tries + 1, before.cause)
-                    : new Failure(before == null ? 1 : before.tries + 1, cause(opening, bound.cause()));
-            failed.put(opening, now);
-            if (before == null) {
-                log.warn("Port {} does not answer on this node, trying on: {}", opening, now.cause.reason());
+            Failure previous = failures.get(binding);
+            Failure current = previous != null && previous.attempts % ATTEMPTS_PER_OWNER_LOOKUP != 0
+                    ? new Failure(previous.attempts + 1, previous.cause)
+                    : new Failure(previous == null ? 1 : previous.attempts + 1, cause(binding, bound.cause()));
+            failures.put(binding, current);
+            if (previous == null) {
+                log.warn("Port {} does not answer on this node, trying on: {}", binding, current.cause.reason());
             }
         }
     }
 
-    private static BindAddresses.Failed cause(Opening opening, Throwable failure) {
-        return PortOwnerLookup.of(opening.port().protocol(), opening.port().number(), opening.address())
-                .map(holder -> new BindAddresses.Failed(opening, holder + " has it", true))
-                .orElseGet(() -> new BindAddresses.Failed(opening, String.valueOf(failure.getMessage()), false));
+    private static BindAddresses.BindFailure cause(Binding binding, Throwable failure) {
+        return PortOwnerLookup.of(binding.port().protocol(), binding.port().number(), binding.address())
+                .map(owner -> new BindAddresses.BindFailure(binding, owner + " has it", true))
+                .orElseGet(() -> new BindAddresses.BindFailure(binding, String.valueOf(failure.getMessage()), false));
     }
 
     /** Closes the ports and waits until they accept no more traffic. */
-    public void finish() throws InterruptedException {
+    public void closeAndAwait() throws InterruptedException {
         close();
-        thread.join(LOOK_LIMIT.toMillis());
+        thread.join(RECONCILE_TIMEOUT.toMillis());
     }
 
     @Override

@@ -23,14 +23,14 @@ final class PortOwnerLookup {
 
     private static final Logger log = LoggerFactory.getLogger(PortOwnerLookup.class);
 
-    private static final Path PROCESSES = Path.of("/proc");
+    private static final Path PROC = Path.of("/proc");
     private static final int LOCAL_ADDRESS = 1;
     private static final int STATE = 3;
-    private static final int NUMBER = 9;
-    private static final int WORD_DIGITS = 8;
-    private static final String LISTENS = "0A";
+    private static final int INODE = 9;
+    private static final int HEX_DIGITS_PER_INT = 8;
+    private static final String LISTEN_STATE = "0A";
     /** The inode of a closed connection, which no process owns. */
-    private static final String NOBODYS = "0";
+    private static final String NO_INODE = "0";
 
     private PortOwnerLookup() {}
 
@@ -44,40 +44,40 @@ final class PortOwnerLookup {
     static Optional<String> of(Protocol protocol, int port, Optional<InetAddress> address) {
         List<String[]> sockets = new ArrayList<>();
         for (String table : protocol == Protocol.UDP ? List.of("udp", "udp6") : List.of("tcp", "tcp6")) {
-            sockets.addAll(sockets(PROCESSES.resolve("self/net").resolve(table), port));
+            sockets.addAll(readSockets(PROC.resolve("self/net").resolve(table), port));
         }
-        sockets.removeIf(socket -> address.isPresent() && !covers(socket[LOCAL_ADDRESS], address.get()));
+        sockets.removeIf(socket -> address.isPresent() && !overlaps(socket[LOCAL_ADDRESS], address.get()));
         if (sockets.isEmpty()) {
             return Optional.empty();
         }
-        boolean oneListens = sockets.stream().anyMatch(socket -> socket[STATE].equals(LISTENS));
-        Set<String> names = sockets.stream()
-                .filter(socket -> !oneListens || socket[STATE].equals(LISTENS))
-                .map(socket -> "socket:[" + socket[NUMBER] + "]")
+        boolean hasListener = sockets.stream().anyMatch(socket -> socket[STATE].equals(LISTEN_STATE));
+        Set<String> socketLinks = sockets.stream()
+                .filter(socket -> !hasListener || socket[STATE].equals(LISTEN_STATE))
+                .map(socket -> "socket:[" + socket[INODE] + "]")
                 .collect(Collectors.toSet());
-        return Optional.of(process(names).orElse("another program"));
+        return Optional.of(findOwner(socketLinks).orElse("another program"));
     }
 
     /** The kernel prints an address as 32-bit integers in host byte order. */
-    private static boolean covers(String local, InetAddress wanted) {
+    private static boolean overlaps(String local, InetAddress desired) {
         ByteBuffer bytes = ByteBuffer.allocate(local.indexOf(':') / 2).order(ByteOrder.nativeOrder());
-        for (int i = 0; bytes.hasRemaining(); i += WORD_DIGITS) {
-            bytes.putInt(Integer.parseUnsignedInt(local, i, i + WORD_DIGITS, 16));
+        for (int i = 0; bytes.hasRemaining(); i += HEX_DIGITS_PER_INT) {
+            bytes.putInt(Integer.parseUnsignedInt(local, i, i + HEX_DIGITS_PER_INT, 16));
         }
         try {
             InetAddress bound = InetAddress.getByAddress(bytes.array());
-            return bound.isAnyLocalAddress() || wanted.isAnyLocalAddress() || bound.equals(wanted);
+            return bound.isAnyLocalAddress() || desired.isAnyLocalAddress() || bound.equals(desired);
         } catch (UnknownHostException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private static List<String[]> sockets(Path table, int port) {
-        String end = String.format(Locale.ROOT, ":%04X", port);
+    private static List<String[]> readSockets(Path table, int port) {
+        String portSuffix = String.format(Locale.ROOT, ":%04X", port);
         try {
             return Files.readAllLines(table).stream()
                     .map(line -> line.strip().split("\\s+", -1))
-                    .filter(socket -> socket[LOCAL_ADDRESS].endsWith(end) && !socket[NUMBER].equals(NOBODYS))
+                    .filter(socket -> socket[LOCAL_ADDRESS].endsWith(portSuffix) && !socket[INODE].equals(NO_INODE))
                     .toList();
         } catch (IOException e) {
             log.debug("The machine's sockets can't be read", e);
@@ -85,10 +85,10 @@ final class PortOwnerLookup {
         }
     }
 
-    private static Optional<String> process(Set<String> sockets) {
-        try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROCESSES, "[0-9]*")) {
+    private static Optional<String> findOwner(Set<String> sockets) {
+        try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path process : processes) {
-                if (hasOne(process.resolve("fd"), sockets)) {
+                if (holdsAny(process.resolve("fd"), sockets)) {
                     return Optional.of(Files.readString(process.resolve("comm")).strip() + " (process "
                             + process.getFileName() + ")");
                 }
@@ -99,9 +99,9 @@ final class PortOwnerLookup {
         return Optional.empty();
     }
 
-    private static boolean hasOne(Path files, Set<String> sockets) {
-        try (DirectoryStream<Path> all = Files.newDirectoryStream(files)) {
-            for (Path file : all) {
+    private static boolean holdsAny(Path fdDirectory, Set<String> sockets) {
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(fdDirectory)) {
+            for (Path file : descriptors) {
                 if (sockets.contains(Files.readSymbolicLink(file).toString())) {
                     return true;
                 }

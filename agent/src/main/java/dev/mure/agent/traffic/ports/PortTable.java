@@ -26,7 +26,7 @@ public record PortTable(RouteTable routes, Map<PublishedPort, Destination> ports
     }
 
     /** Returns true if new connections may be routed to the task. */
-    boolean leadsTo(String serviceId, String taskId) {
+    boolean hasTarget(String serviceId, String taskId) {
         return Optional.ofNullable(routes.services().get(serviceId))
                 .filter(route -> route.getTargetsList().stream()
                         .anyMatch(target -> target.getTaskId().equals(taskId)))

@@ -11,18 +11,18 @@ import java.util.Queue;
  */
 final class PreConnectBuffer extends ChannelInboundHandlerAdapter {
 
-    private final Queue<Object> kept = new ArrayDeque<>();
+    private final Queue<Object> buffered = new ArrayDeque<>();
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        kept.add(message);
+        buffered.add(message);
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        if (!kept.isEmpty()) {
-            kept.forEach(context::fireChannelRead);
-            kept.clear();
+        if (!buffered.isEmpty()) {
+            buffered.forEach(context::fireChannelRead);
+            buffered.clear();
             context.fireChannelReadComplete();
         }
     }

@@ -11,7 +11,7 @@ import dev.mure.v1.PortConfig.Protocol;
  * @param bindAddress an IP address or an interface name; empty for all addresses
  * @param preservesClientAddress true if the tasks must see the clients' source addresses
  */
-public record PublishedPort(PortConfig.Protocol protocol, String onlyAt, int number, boolean callerSeen) {
+public record PublishedPort(PortConfig.Protocol protocol, String bindAddress, int number, boolean preservesClientAddress) {
 
     static PublishedPort of(IngressPort port) {
         return new PublishedPort(port.getProtocol() == Protocol.UDP ? Protocol.UDP : Protocol.TCP, port.getOnlyAt(),
@@ -24,6 +24,6 @@ public record PublishedPort(PortConfig.Protocol protocol, String onlyAt, int num
 
     @Override
     public String toString() {
-        return number + (isUdp() ? "/udp" : "") + (onlyAt.isEmpty() ? "" : " at " + onlyAt);
+        return number + (isUdp() ? "/udp" : "") + (bindAddress.isEmpty() ? "" : " at " + bindAddress);
     }
 }

@@ -16,13 +16,13 @@ final class TargetSelector {
      * @param counter incremented for each connection
      * @param eligible tests whether the connection may be routed to a target
      */
-    static Optional<RouteTarget> next(List<RouteTarget> targets, int turn, Predicate<RouteTarget> possible,
-            Predicate<RouteTarget> failedLately) {
+    static Optional<RouteTarget> select(List<RouteTarget> targets, int counter, Predicate<RouteTarget> eligible,
+            Predicate<RouteTarget> failedRecently) {
         Optional<RouteTarget> lastResort = Optional.empty();
         for (int i = 0; i < targets.size(); i++) {
-            RouteTarget target = targets.get(Math.floorMod(turn + i, targets.size()));
-            if (possible.test(target)) {
-                if (!failedLately.test(target)) {
+            RouteTarget target = targets.get(Math.floorMod(counter + i, targets.size()));
+            if (eligible.test(target)) {
+                if (!failedRecently.test(target)) {
                     return Optional.of(target);
                 }
                 lastResort = lastResort.or(() -> Optional.of(target));

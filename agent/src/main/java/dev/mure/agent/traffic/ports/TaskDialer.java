@@ -15,50 +15,50 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Connects to tasks on any node. Futures complete on the given event loop. */
-public final class TaskDialer implements TcpProxy.Calls {
+public final class TaskDialer implements TcpProxy.Dialer {
 
     private final String nodeId;
-    private final LocalTaskDialer tasks;
-    private final TunnelDialer agents;
-    private final MeshDialer past;
-    private final DatagramTunnelPool lines;
+    private final LocalTaskDialer localDialer;
+    private final TunnelDialer tunnelDialer;
+    private final MeshDialer meshDialer;
+    private final DatagramTunnelPool datagramTunnels;
 
-    public TaskDialer(String nodeId, LocalTaskDialer tasks, TunnelDialer agents, MeshDialer past) {
+    public TaskDialer(String nodeId, LocalTaskDialer localDialer, TunnelDialer tunnelDialer, MeshDialer meshDialer) {
         this.nodeId = nodeId;
-        this.tasks = tasks;
-        this.agents = agents;
-        this.past = past;
-        lines = new DatagramTunnelPool(agents);
+        this.localDialer = localDialer;
+        this.tunnelDialer = tunnelDialer;
+        this.meshDialer = meshDialer;
+        datagramTunnels = new DatagramTunnelPool(tunnelDialer);
     }
 
     @Override
     public CompletableFuture<Channel> connect(Channel client, RouteTarget target, int port) {
         EventLoop loop = client.eventLoop();
-        if (isOwn(target)) {
-            return tasks.connect(loop, target.getTaskId(), port);
+        if (isLocal(target)) {
+            return localDialer.connect(loop, target.getTaskId(), port);
         }
         if (target.getTrafficAddress().isEmpty()) {
-            return past.connect(loop, target, port);
+            return meshDialer.connect(loop, target, port);
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
-        var _ = agents.connect(loop, target, port).whenComplete((reached, failure) -> {
+        var _ = tunnelDialer.connect(loop, target, port).whenComplete((connected, failure) -> {
             // Fall back to the mesh only if the agent is down: an agent that rejected the request is up, and would
             // receive the connection again.
             if (failure instanceof ConnectException) {
-                var _ = past.connect(loop, target, port)
+                var _ = meshDialer.connect(loop, target, port)
                         .whenComplete(
-                                (other, nothing) -> complete(connection, other, nothing == null ? null : failure));
+                                (meshChannel, meshFailure) -> complete(connection, meshChannel, meshFailure == null ? null : failure));
             } else {
-                complete(connection, reached, failure);
+                complete(connection, connected, failure);
             }
         });
         return connection;
     }
 
-    private static void complete(CompletableFuture<Channel> connection, Channel reached, @Nullable Throwable failure) {
+    private static void complete(CompletableFuture<Channel> connection, Channel connected, @Nullable Throwable failure) {
         if (failure == null) {
-            if (!connection.complete(reached)) {
-                ProxyChannels.close(reached);
+            if (!connection.complete(connected)) {
+                ProxyChannels.close(connected);
             }
         } else {
             connection.completeExceptionally(failure);
@@ -66,22 +66,22 @@ public final class TaskDialer implements TcpProxy.Calls {
     }
 
     @Override
-    public void giveBack(RouteTarget target, Channel channel) {
-        if (isOwn(target) || channel.pipeline().get(TunnelConnection.class) == null) {
+    public void release(RouteTarget target, Channel channel) {
+        if (isLocal(target) || channel.pipeline().get(TunnelConnection.class) == null) {
             ProxyChannels.close(channel);
         } else {
-            TunnelDialer.giveBack(channel);
+            TunnelDialer.release(channel);
         }
     }
 
     /** Opens the task's end of a UDP flow, which forwards the task's replies to {@code client}. */
-    CompletableFuture<FlowEndpoint> begin(EventLoop loop, RouteTarget target, int port, FlowEndpoint client) {
-        return isOwn(target)
-                ? tasks.begin(loop, target.getTaskId(), port, client)
-                : lines.begin(loop, target, port, client);
+    CompletableFuture<FlowEndpoint> openFlow(EventLoop loop, RouteTarget target, int port, FlowEndpoint client) {
+        return isLocal(target)
+                ? localDialer.openFlow(loop, target.getTaskId(), port, client)
+                : datagramTunnels.openFlow(loop, target, port, client);
     }
 
-    private boolean isOwn(RouteTarget target) {
+    private boolean isLocal(RouteTarget target) {
         return target.getNodeId().equals(nodeId);
     }
 }

@@ -6,7 +6,7 @@ import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import dev.mure.agent.traffic.connections.TcpRelay;
 import dev.mure.agent.traffic.connections.HalfCloseHandler;
 
-import dev.mure.agent.traffic.ports.BindAddresses.Opening;
+import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.v1.RouteTarget;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -26,60 +26,60 @@ import java.util.concurrent.CompletableFuture;
 public final class TcpProxy {
 
     /** Opens connections to tasks on behalf of clients. */
-    interface Calls {
+    interface Dialer {
 
         /** Connects to a task on the client's event loop. Nothing has been read from the returned channel. */
         CompletableFuture<Channel> connect(Channel client, RouteTarget target, int port);
 
         /** Releases a task connection after both sides have half-closed. */
-        void giveBack(RouteTarget target, Channel task);
+        void release(RouteTarget target, Channel task);
     }
 
     private final EventLoopGroup loops;
-    private final Class<? extends ServerSocketChannel> doors;
-    private final LoadBalancer signpost;
-    private final Calls calls;
-    private final ConnectionLimiter passages;
+    private final Class<? extends ServerSocketChannel> serverChannelType;
+    private final LoadBalancer loadBalancer;
+    private final Dialer dialer;
+    private final ConnectionLimiter connectionLimiter;
 
     /**
      * @param serverChannelType must match the transport of the event loops
      */
-    public TcpProxy(EventLoopGroup loops, Class<? extends ServerSocketChannel> doors, LoadBalancer signpost, Calls calls,
-            ConnectionLimiter passages) {
+    public TcpProxy(EventLoopGroup loops, Class<? extends ServerSocketChannel> serverChannelType, LoadBalancer loadBalancer, Dialer dialer,
+            ConnectionLimiter connectionLimiter) {
         this.loops = loops;
-        this.doors = doors;
-        this.signpost = signpost;
-        this.calls = calls;
-        this.passages = passages;
+        this.serverChannelType = serverChannelType;
+        this.loadBalancer = loadBalancer;
+        this.dialer = dialer;
+        this.connectionLimiter = connectionLimiter;
     }
 
-    public ChannelFuture listen(Opening opening) {
+    public ChannelFuture listen(Binding binding) {
         return new ServerBootstrap().group(loops)
-                .channel(doors)
-                .handler(new Accepted())
-                .childOption(ChannelOption.ALLOCATOR, ProxyChannels.BUFFERS)
+                .channel(serverChannelType)
+                .handler(new AcceptHandler())
+                .childOption(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        channel.pipeline().addLast(TcpKeepAlive.NOTICED, new HalfCloseHandler(), new PreConnectBuffer());
-                        channel.eventLoop().execute(() -> passOn(channel, opening.port()));
+                        channel.pipeline().addLast(TcpKeepAlive.INSTANCE, new HalfCloseHandler(), new PreConnectBuffer());
+                        channel.eventLoop().execute(() -> proxy(channel, binding.port()));
                     }
                 })
-                .bind(opening.socket());
+                .bind(binding.socketAddress());
     }
 
     /**
      * Counts connections as they are accepted, so that all connections of a port are counted by the time it is closed.
      */
-    private final class Accepted extends ChannelInboundHandlerAdapter {
+    private final class AcceptHandler extends ChannelInboundHandlerAdapter {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object connection) {
             Channel client = (Channel) connection;
-            if (passages.begin()) {
-                var _ = client.closeFuture().addListener(_ -> passages.end());
+            if (connectionLimiter.tryAcquire()) {
+                var _ = client.closeFuture().addListener(_ -> connectionLimiter.release());
                 context.fireChannelRead(connection);
             } else {
                 client.config().setOption(ChannelOption.SO_LINGER, 0);
@@ -88,18 +88,18 @@ public final class TcpProxy {
         }
     }
 
-    private void passOn(Channel channel, PublishedPort port) {
-        var _ = ConnectRetry.begin(channel.eventLoop(), port, signpost,
-                (target, number) -> calls.connect(channel, target, number))
-                .whenComplete((found, failure) -> {
-                    passages.found();
+    private void proxy(Channel channel, PublishedPort port) {
+        var _ = ConnectRetry.start(channel.eventLoop(), port, loadBalancer,
+                (target, targetPort) -> dialer.connect(channel, target, targetPort))
+                .whenComplete((connected, failure) -> {
+                    connectionLimiter.onConnectFinished();
                     if (failure != null) {
                         ProxyChannels.reset(channel);
                         return;
                     }
-                    var _ = TcpRelay.between(channel, found.task()).thenRun(() -> {
+                    var _ = TcpRelay.between(channel, connected.connection()).thenRun(() -> {
                         ProxyChannels.close(channel);
-                        calls.giveBack(found.way().target(), found.task());
+                        dialer.release(connected.selection().target(), connected.connection());
                     });
                     channel.pipeline().remove(PreConnectBuffer.class);
                 });

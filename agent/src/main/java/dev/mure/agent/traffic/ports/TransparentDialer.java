@@ -32,109 +32,109 @@ import org.jspecify.annotations.Nullable;
  * needs epoll sockets, because Java's own cannot do it, and kernel rules that route the replies back. If either is
  * missing, tasks see this node's address.
  */
-public final class TransparentDialer implements TcpProxy.Calls {
+public final class TransparentDialer implements TcpProxy.Dialer {
 
-    private static final int MAX_KNOWN = 1_000;
-    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final int MAX_CACHE_SIZE = 1_000;
+    private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(2);
     /** The time for which an isolated task is remembered, because detecting one delays a client by a second. */
-    private static final Duration SECLUDED = Duration.ofMinutes(5);
+    private static final Duration ISOLATION_TTL = Duration.ofMinutes(5);
 
-    private final LocalTaskDialer tasks;
-    private final TransparentReturnPath answers;
-    private final Function<InetAddress, Optional<AddressRange>> links;
+    private final LocalTaskDialer localDialer;
+    private final TransparentReturnPath returnPath;
+    private final Function<InetAddress, Optional<AddressRange>> subnets;
     /** Cached by task address, because scanning the host's interfaces for each connection would be too slow. */
-    private final Map<InetAddress, Optional<AddressRange>> knownLinks = new ConcurrentHashMap<>();
+    private final Map<InetAddress, Optional<AddressRange>> subnetCache = new ConcurrentHashMap<>();
     /** The tasks that have no route to clients, as in an internal network, with the time of detection. */
-    private final Map<String, Long> secluded = new ConcurrentHashMap<>();
+    private final Map<String, Long> isolatedTasks = new ConcurrentHashMap<>();
 
     /**
      * @param subnets returns the directly connected subnet of this host that contains an address
      */
-    public TransparentDialer(LocalTaskDialer tasks, TransparentReturnPath answers,
-            Function<InetAddress, Optional<AddressRange>> links) {
-        this.tasks = tasks;
-        this.answers = answers;
-        this.links = links;
+    public TransparentDialer(LocalTaskDialer localDialer, TransparentReturnPath returnPath,
+            Function<InetAddress, Optional<AddressRange>> subnets) {
+        this.localDialer = localDialer;
+        this.returnPath = returnPath;
+        this.subnets = subnets;
     }
 
     /** Returns true if this host supports transparent sockets. */
-    public static boolean arePossible() {
+    public static boolean isSupported() {
         return Epoll.isAvailable();
     }
 
     /** Creates the event loops for both client and task connections. */
-    public static EventLoopGroup loops(int threads) {
+    public static EventLoopGroup newEventLoops(int threads) {
         return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory("seen-callers", true),
                 EpollIoHandler.newFactory());
     }
 
     @Override
     public CompletableFuture<Channel> connect(Channel client, RouteTarget target, int port) {
-        InetAddress caller = ((InetSocketAddress) client.remoteAddress()).getAddress();
+        InetAddress clientAddress = ((InetSocketAddress) client.remoteAddress()).getAddress();
         String task = target.getTaskId();
-        if (!answers.comeBack() || isSecluded(task)) {
-            return tasks.connect(client.eventLoop(), task, port, _ -> sockets());
+        if (!returnPath.isActive() || isIsolated(task)) {
+            return localDialer.connect(client.eventLoop(), task, port, _ -> bootstrap());
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
-        callFromThere(client, caller, task, port, connection);
+        connectTransparently(client, clientAddress, task, port, connection);
         return connection;
     }
 
-    private boolean isSecluded(String task) {
-        Long since = secluded.get(task);
-        return since != null && System.nanoTime() - since < SECLUDED.toNanos();
+    private boolean isIsolated(String task) {
+        Long since = isolatedTasks.get(task);
+        return since != null && System.nanoTime() - since < ISOLATION_TTL.toNanos();
     }
 
-    private void callFromThere(Channel client, InetAddress caller, String task, int port,
+    private void connectTransparently(Channel client, InetAddress clientAddress, String task, int port,
             CompletableFuture<Channel> connection) {
-        int mended = answers.mended();
-        var _ = tasks.connect(client.eventLoop(), task, port, place -> sockets(caller, place.getAddress()))
-                .whenComplete((reached, failure) -> {
+        int repairCount = returnPath.repairCount();
+        var _ = localDialer.connect(client.eventLoop(), task, port, taskAddress -> bootstrap(clientAddress, taskAddress.getAddress()))
+                .whenComplete((connected, failure) -> {
                     if (!(failure instanceof ConnectTimeoutException)) {
-                        complete(connection, reached, failure);
+                        complete(connection, connected, failure);
                         return;
                     }
                     // Another process may have removed the rules of the return path.
-                    var _ = answers.look().completeOnTimeout(null, LOOK.toMillis(), TimeUnit.MILLISECONDS)
+                    var _ = returnPath.repair().completeOnTimeout(null, REPAIR_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .thenRun(() -> client.eventLoop().execute(() -> {
-                                if (answers.mended() == mended) {
-                                    callFromHere(client, task, port, connection);
+                                if (returnPath.repairCount() == repairCount) {
+                                    connectDirectly(client, task, port, connection);
                                 } else {
-                                    callFromThere(client, caller, task, port, connection);
+                                    connectTransparently(client, clientAddress, task, port, connection);
                                 }
                             }));
                 });
     }
 
-    private void callFromHere(Channel client, String task, int port, CompletableFuture<Channel> connection) {
-        var _ = tasks.connect(client.eventLoop(), task, port, _ -> sockets()).whenComplete((reached, failure) -> {
+    private void connectDirectly(Channel client, String task, int port, CompletableFuture<Channel> connection) {
+        var _ = localDialer.connect(client.eventLoop(), task, port, _ -> bootstrap()).whenComplete((connected, failure) -> {
             if (failure == null) {
-                if (secluded.size() >= MAX_KNOWN) {
-                    secluded.clear(); // Most entries are for exited tasks.
+                if (isolatedTasks.size() >= MAX_CACHE_SIZE) {
+                    isolatedTasks.clear(); // Most entries are for exited tasks.
                 }
-                secluded.put(task, System.nanoTime());
+                isolatedTasks.put(task, System.nanoTime());
             }
-            complete(connection, reached, failure);
+            complete(connection, connected, failure);
         });
     }
 
-    private static void complete(CompletableFuture<Channel> connection, Channel reached, @Nullable Throwable failure) {
+    private static void complete(CompletableFuture<Channel> connection, Channel connected, @Nullable Throwable failure) {
         if (failure == null) {
-            connection.complete(reached);
+            connection.complete(connected);
         } else {
             connection.completeExceptionally(failure);
         }
     }
 
-    private Bootstrap sockets(InetAddress caller, InetAddress task) {
-        return canLend(caller, task)
-                ? sockets().option(EpollChannelOption.IP_TRANSPARENT, true)
+    private Bootstrap bootstrap(InetAddress clientAddress, InetAddress task) {
+        return canUseClientAddress(clientAddress, task)
+                ? bootstrap().option(EpollChannelOption.IP_TRANSPARENT, true)
                         .option(EpollChannelOption.IP_BIND_ADDRESS_NO_PORT, true)
-                        .localAddress(new InetSocketAddress(caller, 0))
-                : sockets();
+                        .localAddress(new InetSocketAddress(clientAddress, 0))
+                : bootstrap();
     }
 
-    private static Bootstrap sockets() {
+    private static Bootstrap bootstrap() {
         return new Bootstrap().channel(EpollSocketChannel.class);
     }
 
@@ -142,17 +142,17 @@ public final class TransparentDialer implements TcpProxy.Calls {
      * Returns false for a client in the task's own subnet: the task would send its replies directly to that client,
      * which would not recognize them.
      */
-    boolean canLend(InetAddress caller, InetAddress task) {
-        return caller instanceof Inet4Address && task instanceof Inet4Address && !caller.isLoopbackAddress()
+    boolean canUseClientAddress(InetAddress clientAddress, InetAddress task) {
+        return clientAddress instanceof Inet4Address && task instanceof Inet4Address && !clientAddress.isLoopbackAddress()
                 && !task.isLoopbackAddress()
-                && link(task).filter(link -> link.contains(range(caller))).isEmpty();
+                && subnet(task).filter(subnet -> subnet.contains(range(clientAddress))).isEmpty();
     }
 
-    private Optional<AddressRange> link(InetAddress task) {
-        if (knownLinks.size() >= MAX_KNOWN) {
-            knownLinks.clear();
+    private Optional<AddressRange> subnet(InetAddress task) {
+        if (subnetCache.size() >= MAX_CACHE_SIZE) {
+            subnetCache.clear();
         }
-        return knownLinks.computeIfAbsent(task, links);
+        return subnetCache.computeIfAbsent(task, subnets);
     }
 
     private static AddressRange range(InetAddress address) {
@@ -160,7 +160,7 @@ public final class TransparentDialer implements TcpProxy.Calls {
     }
 
     @Override
-    public void giveBack(RouteTarget target, Channel task) {
+    public void release(RouteTarget target, Channel task) {
         ProxyChannels.close(task);
     }
 }

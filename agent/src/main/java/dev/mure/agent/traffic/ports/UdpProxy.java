@@ -6,8 +6,8 @@ import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.datagrams.UdpSocket;
 
-import dev.mure.agent.traffic.ports.BindAddresses.Opening;
-import dev.mure.agent.traffic.ports.LoadBalancer.Way;
+import dev.mure.agent.traffic.ports.BindAddresses.Binding;
+import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -27,49 +27,49 @@ import java.util.Optional;
 public final class UdpProxy {
 
     /** Buffers datagrams while the agent is busy. The kernel may grant less. */
-    private static final int KEPT_BYTES = 1 << 20;
+    private static final int RECEIVE_BUFFER_BYTES = 1 << 20;
 
     private final EventLoopGroup loops;
-    private final LoadBalancer signpost;
-    private final TaskDialer ways;
-    private final FlowLimiter flows;
+    private final LoadBalancer loadBalancer;
+    private final TaskDialer taskDialer;
+    private final FlowLimiter flowLimiter;
 
-    public UdpProxy(EventLoopGroup loops, LoadBalancer signpost, TaskDialer ways, FlowLimiter flows) {
+    public UdpProxy(EventLoopGroup loops, LoadBalancer loadBalancer, TaskDialer taskDialer, FlowLimiter flowLimiter) {
         this.loops = loops;
-        this.signpost = signpost;
-        this.ways = ways;
-        this.flows = flows;
+        this.loadBalancer = loadBalancer;
+        this.taskDialer = taskDialer;
+        this.flowLimiter = flowLimiter;
     }
 
-    public ChannelFuture listen(Opening opening) {
+    public ChannelFuture listen(Binding binding) {
         return new Bootstrap().group(loops)
                 .channelFactory(UdpSocket::open)
-                .option(ChannelOption.ALLOCATOR, ProxyChannels.BUFFERS)
-                .option(ChannelOption.SO_RCVBUF, KEPT_BYTES)
-                .handler(new Clients(opening.port()))
-                .bind(opening.socket());
+                .option(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
+                .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
+                .handler(new PortHandler(binding.port()))
+                .bind(binding.socketAddress());
     }
 
     /** Handles the clients of one port at one address. Runs on the channel's event loop. */
-    private final class Clients extends SimpleChannelInboundHandler<DatagramPacket> {
+    private final class PortHandler extends SimpleChannelInboundHandler<DatagramPacket> {
 
         private final PublishedPort port;
         private final Map<InetSocketAddress, Client> clients = new HashMap<>();
 
-        Clients(PublishedPort port) {
+        PortHandler(PublishedPort port) {
             this.port = port;
         }
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
             Client client = clients.get(packet.sender());
-            if (client == null || !client.mayStay()) {
+            if (client == null || !client.isRouteValid()) {
                 // The old flow stays open, so that its task can still reply to the datagrams that it received.
                 client = new Client(context.channel(), packet.sender());
                 clients.put(packet.sender(), client);
-                client.seekTask();
+                client.connectToTask();
             }
-            client.flow.say(packet.content().retain());
+            client.flow.sendToTask(packet.content().retain());
         }
 
         @Override
@@ -83,22 +83,22 @@ public final class UdpProxy {
             private final Channel channel;
             private final InetSocketAddress address;
             private final UdpFlow flow;
-            private Optional<Way.To> way = Optional.empty();
-            private PortTable seen = PortTable.EMPTY;
+            private Optional<Selection.Target> selection = Optional.empty();
+            private PortTable checkedTable = PortTable.EMPTY;
 
             Client(Channel channel, InetSocketAddress address) {
                 this.channel = channel;
                 this.address = address;
-                flow = new UdpFlow(channel.eventLoop(), flows, this, () -> way.ifPresent(signpost::mistrust));
+                flow = new UdpFlow(channel.eventLoop(), flowLimiter, this, () -> selection.ifPresent(loadBalancer::penalize));
             }
 
-            void seekTask() {
-                var _ = ConnectRetry.begin(channel.eventLoop(), port, signpost,
-                        (target, number) -> ways.begin(channel.eventLoop(), target, number, flow))
-                        .whenComplete((found, failure) -> {
+            void connectToTask() {
+                var _ = ConnectRetry.start(channel.eventLoop(), port, loadBalancer,
+                        (target, targetPort) -> taskDialer.openFlow(channel.eventLoop(), target, targetPort, flow))
+                        .whenComplete((connected, failure) -> {
                             if (failure == null) {
-                                way = Optional.of(found.way());
-                                flow.reach(found.task());
+                                selection = Optional.of(connected.selection());
+                                flow.attachTask(connected.connection());
                             } else {
                                 flow.close();
                             }
@@ -107,22 +107,22 @@ public final class UdpProxy {
 
             /** Compares the tables by identity, not by content, because this runs for every datagram. */
             @SuppressWarnings("ReferenceEquality")
-            boolean mayStay() {
-                PortTable now = signpost.table();
-                if (now == seen || way.isEmpty()) {
+            boolean isRouteValid() {
+                PortTable current = loadBalancer.table();
+                if (current == checkedTable || selection.isEmpty()) {
                     return true;
                 }
-                seen = now;
-                return signpost.leads(port, way.get());
+                checkedTable = current;
+                return loadBalancer.isStillValid(port, selection.get());
             }
 
             @Override
-            public void take(ByteBuf datagram) {
+            public void send(ByteBuf datagram) {
                 var _ = channel.writeAndFlush(new DatagramPacket(datagram, address));
             }
 
             @Override
-            public void end() {
+            public void onPeerClosed() {
                 clients.remove(address, this);
             }
         }

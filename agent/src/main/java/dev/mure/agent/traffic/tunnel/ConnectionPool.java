@@ -17,63 +17,63 @@ import java.util.concurrent.TimeUnit;
  */
 final class ConnectionPool {
 
-    private static final int MAX_PER_WAY = 32;
-    private static final Duration KEEP = Duration.ofSeconds(20);
+    private static final int MAX_IDLE_PER_KEY = 32;
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(20);
 
     /** Includes the event loop, because both channels of a proxied connection must belong to the same loop. */
-    record Way(EventLoop loop, String nodeId, String address) {}
+    record PoolKey(EventLoop loop, String nodeId, String address) {}
 
-    private record Spare(TunnelConnection line, long sinceNanos) {}
+    private record IdleConnection(TunnelConnection connection, long idleSinceNanos) {}
 
-    private final Map<Way, Deque<Spare>> spares = new HashMap<>();
+    private final Map<PoolKey, Deque<IdleConnection>> idleByKey = new HashMap<>();
 
     /** Returns the most recently used connection that is still open. */
-    synchronized Optional<TunnelConnection> take(Way way) {
-        Deque<Spare> kept = spares.getOrDefault(way, new ArrayDeque<>());
-        while (!kept.isEmpty()) {
-            TunnelConnection line = kept.removeLast().line;
-            if (line.channel().isActive()) {
-                return Optional.of(line);
+    synchronized Optional<TunnelConnection> acquire(PoolKey key) {
+        Deque<IdleConnection> idle = idleByKey.getOrDefault(key, new ArrayDeque<>());
+        while (!idle.isEmpty()) {
+            TunnelConnection connection = idle.removeLast().connection;
+            if (connection.channel().isActive()) {
+                return Optional.of(connection);
             }
         }
         return Optional.empty();
     }
 
     /** Returns a connection to the pool, where it stays until the idle timeout. */
-    void put(Way way, TunnelConnection line) {
-        boolean first;
+    void release(PoolKey key, TunnelConnection connection) {
+        boolean wasEmpty;
         synchronized (this) {
-            Deque<Spare> kept = spares.computeIfAbsent(way, _ -> new ArrayDeque<>());
-            first = kept.isEmpty();
-            kept.addLast(new Spare(line, System.nanoTime()));
-            if (kept.size() > MAX_PER_WAY) {
-                ProxyChannels.close(kept.removeFirst().line.channel());
+            Deque<IdleConnection> idle = idleByKey.computeIfAbsent(key, _ -> new ArrayDeque<>());
+            wasEmpty = idle.isEmpty();
+            idle.addLast(new IdleConnection(connection, System.nanoTime()));
+            if (idle.size() > MAX_IDLE_PER_KEY) {
+                ProxyChannels.close(idle.removeFirst().connection.channel());
             }
         }
-        if (first) {
-            tidyLater(way);
+        if (wasEmpty) {
+            scheduleEviction(key);
         }
     }
 
-    private void tidyLater(Way way) {
-        var _ = way.loop.schedule(() -> tidy(way), KEEP.toMillis(), TimeUnit.MILLISECONDS);
+    private void scheduleEviction(PoolKey key) {
+        var _ = key.loop.schedule(() -> evictExpired(key), IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private void tidy(Way way) {
+    private void evictExpired(PoolKey key) {
         boolean empty;
         synchronized (this) {
-            Deque<Spare> kept = spares.getOrDefault(way, new ArrayDeque<>());
+            Deque<IdleConnection> idle = idleByKey.getOrDefault(key, new ArrayDeque<>());
             long now = System.nanoTime();
-            while (!kept.isEmpty() && now - kept.getFirst().sinceNanos >= KEEP.toNanos()) {
-                ProxyChannels.close(kept.removeFirst().line.channel());
+            while (!idle.isEmpty() && now - idle.getFirst().idleSinceNanos >= IDLE_TIMEOUT.toNanos()) {
+                ProxyChannels.close(idle.removeFirst().connection.channel());
             }
-            empty = kept.isEmpty();
+            empty = idle.isEmpty();
             if (empty) {
-                spares.remove(way);
+                idleByKey.remove(key);
             }
         }
         if (!empty) {
-            tidyLater(way);
+            scheduleEviction(key);
         }
     }
 }

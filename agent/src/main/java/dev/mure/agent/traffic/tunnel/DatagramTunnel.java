@@ -23,19 +23,19 @@ final class DatagramTunnel extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final Map<Integer, FlowEndpoint> clients = new HashMap<>();
-    private int last;
+    private int lastFlowId;
 
     private DatagramTunnel(Channel channel) {
         this.channel = channel;
     }
 
     /** Takes over a connection on which the other agent has accepted a datagram request. */
-    static DatagramTunnel on(Channel channel) {
-        DatagramTunnel line = new DatagramTunnel(channel);
+    static DatagramTunnel attach(Channel channel) {
+        DatagramTunnel tunnel = new DatagramTunnel(channel);
         channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
-        channel.pipeline().addLast(line);
+        channel.pipeline().addLast(tunnel);
         channel.config().setAutoRead(true);
-        return line;
+        return tunnel;
     }
 
     Channel channel() {
@@ -43,27 +43,27 @@ final class DatagramTunnel extends ChannelInboundHandlerAdapter {
     }
 
     /** Opens a new flow and returns its remote endpoint. */
-    FlowEndpoint begin(FlowEndpoint client) {
-        int number = ++last;
-        clients.put(number, client);
-        return new RemoteFlowEndpoint(channel, number, () -> end(number));
+    FlowEndpoint openFlow(FlowEndpoint client) {
+        int flowId = ++lastFlowId;
+        clients.put(flowId, client);
+        return new RemoteFlowEndpoint(channel, flowId, () -> closeFlow(flowId));
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof Datagram(int flow, ByteBuf content) && clients.containsKey(flow)) {
-            clients.get(flow).take(content);
+            clients.get(flow).send(content);
         } else {
-            ReferenceCountUtil.release(message instanceof Datagram late ? late.content() : message);
+            ReferenceCountUtil.release(message instanceof Datagram unmatched ? unmatched.content() : message);
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        List.copyOf(clients.values()).forEach(FlowEndpoint::end);
+        List.copyOf(clients.values()).forEach(FlowEndpoint::onPeerClosed);
     }
 
-    private void end(int flow) {
+    private void closeFlow(int flow) {
         clients.remove(flow);
         if (clients.isEmpty()) {
             ProxyChannels.close(channel);

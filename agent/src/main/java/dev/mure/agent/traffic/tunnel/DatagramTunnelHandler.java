@@ -23,54 +23,54 @@ import java.util.function.BooleanSupplier;
 final class DatagramTunnelHandler extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
-    private final LocalTaskDialer tasks;
+    private final LocalTaskDialer localDialer;
     private final String taskId;
     private final int port;
-    private final FlowLimiter registry;
-    private final BooleanSupplier shutOut;
+    private final FlowLimiter flowLimiter;
+    private final BooleanSupplier isPeerBlocked;
     private final Map<Integer, UdpFlow> flows = new HashMap<>();
 
     /**
      * @param isPeerBlocked returns true if the other agent may not open any more flows
      */
-    DatagramTunnelHandler(Channel channel, LocalTaskDialer tasks, String taskId, int port, FlowLimiter registry,
-            BooleanSupplier shutOut) {
+    DatagramTunnelHandler(Channel channel, LocalTaskDialer localDialer, String taskId, int port, FlowLimiter flowLimiter,
+            BooleanSupplier isPeerBlocked) {
         this.channel = channel;
-        this.tasks = tasks;
+        this.localDialer = localDialer;
         this.taskId = taskId;
         this.port = port;
-        this.registry = registry;
-        this.shutOut = shutOut;
+        this.flowLimiter = flowLimiter;
+        this.isPeerBlocked = isPeerBlocked;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        if (!(message instanceof Datagram(int number, ByteBuf content))) {
+        if (!(message instanceof Datagram(int flowId, ByteBuf content))) {
             ReferenceCountUtil.release(message);
             ProxyChannels.close(channel);
             return;
         }
-        UdpFlow flow = flows.get(number);
-        if (flow == null && shutOut.getAsBoolean()) {
+        UdpFlow flow = flows.get(flowId);
+        if (flow == null && isPeerBlocked.getAsBoolean()) {
             content.release();
             ProxyChannels.close(channel);
             return;
         }
         if (flow == null) {
-            flow = begin(number);
+            flow = openFlow(flowId);
         }
-        flow.say(content);
+        flow.sendToTask(content);
     }
 
-    private UdpFlow begin(int number) {
-        UdpFlow flow = new UdpFlow(channel.eventLoop(), registry,
-                new RemoteFlowEndpoint(channel, number, () -> flows.remove(number)), () -> ProxyChannels.close(channel));
-        flows.put(number, flow);
-        var _ = tasks.begin(channel.eventLoop(), taskId, port, flow).whenComplete((task, failure) -> {
+    private UdpFlow openFlow(int flowId) {
+        UdpFlow flow = new UdpFlow(channel.eventLoop(), flowLimiter,
+                new RemoteFlowEndpoint(channel, flowId, () -> flows.remove(flowId)), () -> ProxyChannels.close(channel));
+        flows.put(flowId, flow);
+        var _ = localDialer.openFlow(channel.eventLoop(), taskId, port, flow).whenComplete((task, failure) -> {
             if (failure == null) {
-                flow.reach(task);
+                flow.attachTask(task);
             } else {
-                flow.end();
+                flow.onPeerClosed();
             }
         });
         return flow;

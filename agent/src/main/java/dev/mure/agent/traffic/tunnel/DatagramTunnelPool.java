@@ -12,32 +12,32 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Shares datagram tunnels to other agents: one per task port and event loop, open as long as it has flows. */
 public final class DatagramTunnelPool {
 
-    private record Way(EventLoop loop, String taskId, int port) {}
+    private record TunnelKey(EventLoop loop, String taskId, int port) {}
 
-    private final TunnelDialer agents;
-    private final Map<Way, CompletableFuture<DatagramTunnel>> lines = new ConcurrentHashMap<>();
+    private final TunnelDialer tunnelDialer;
+    private final Map<TunnelKey, CompletableFuture<DatagramTunnel>> tunnels = new ConcurrentHashMap<>();
 
-    public DatagramTunnelPool(TunnelDialer agents) {
-        this.agents = agents;
+    public DatagramTunnelPool(TunnelDialer tunnelDialer) {
+        this.tunnelDialer = tunnelDialer;
     }
 
     /** Opens the task's end of a flow. Must be called on the given event loop. */
-    public CompletableFuture<FlowEndpoint> begin(EventLoop loop, RouteTarget target, int port, FlowEndpoint client) {
-        Way way = new Way(loop, target.getTaskId(), port);
-        CompletableFuture<DatagramTunnel> line = lines.get(way);
-        if (line == null) {
-            line = agents.connectForDatagrams(loop, target, port).thenApply(DatagramTunnel::on);
-            CompletableFuture<DatagramTunnel> opened = line;
-            lines.put(way, opened);
-            var _ = opened.whenComplete((made, failure) -> {
+    public CompletableFuture<FlowEndpoint> openFlow(EventLoop loop, RouteTarget target, int port, FlowEndpoint client) {
+        TunnelKey key = new TunnelKey(loop, target.getTaskId(), port);
+        CompletableFuture<DatagramTunnel> tunnel = tunnels.get(key);
+        if (tunnel == null) {
+            tunnel = tunnelDialer.connectForDatagrams(loop, target, port).thenApply(DatagramTunnel::attach);
+            CompletableFuture<DatagramTunnel> opened = tunnel;
+            tunnels.put(key, opened);
+            var _ = opened.whenComplete((connected, failure) -> {
                 if (failure == null) {
-                    Channel channel = made.channel();
-                    var _ = channel.closeFuture().addListener(_ -> lines.remove(way, opened));
+                    Channel channel = connected.channel();
+                    var _ = channel.closeFuture().addListener(_ -> tunnels.remove(key, opened));
                 } else {
-                    lines.remove(way, opened);
+                    tunnels.remove(key, opened);
                 }
             });
         }
-        return line.thenApply(open -> open.begin(client));
+        return tunnel.thenApply(connected -> connected.openFlow(client));
     }
 }

@@ -40,23 +40,23 @@ public final class LocalTaskDialer {
     private static final Logger log = LoggerFactory.getLogger(LocalTaskDialer.class);
 
     /** Short because the connection is local, but needed because a container's network may drop packets. */
-    private static final int CONNECT_MILLIS = 1_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
     /** The connect timeout plus the time for the engine to return the container's address. */
-    private static final Duration LIMIT = Duration.ofSeconds(2);
-    private static final int MAX_KNOWN = 1_000;
+    private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_CACHE_SIZE = 1_000;
 
     /** Finds the containers of serving tasks. */
-    public interface Serving {
+    public interface ServingTasks {
 
         /** Returns a task's running container if the task has this port published for the protocol. Must not block. */
         Optional<ContainerRef> container(String taskId, PortConfig.Protocol protocol, int port);
     }
 
     /** Resolves container ports to addresses. */
-    public interface Endpoints {
+    public interface EndpointResolver {
 
         /** Returns the address at which this host reaches a port of a running container. May block. */
-        Optional<InetSocketAddress> of(ContainerRef container, PortConfig.Protocol protocol, int port)
+        Optional<InetSocketAddress> resolve(ContainerRef container, PortConfig.Protocol protocol, int port)
                 throws ContainerRuntimeException, InterruptedException;
     }
 
@@ -64,17 +64,17 @@ public final class LocalTaskDialer {
     public interface EnginePorts {
 
         /** Returns the ports for the protocol. Must not block. */
-        Set<Integer> taken(PortConfig.Protocol protocol);
+        Set<Integer> inUse(PortConfig.Protocol protocol);
     }
 
     private record Endpoint(ContainerRef container, PortConfig.Protocol protocol, int port) {}
 
-    private final Serving tasks;
-    private final Endpoints endpoints;
+    private final ServingTasks tasks;
+    private final EndpointResolver endpoints;
     private final EnginePorts enginePorts;
-    private final Map<Endpoint, InetSocketAddress> known = new ConcurrentHashMap<>();
+    private final Map<Endpoint, InetSocketAddress> addressCache = new ConcurrentHashMap<>();
 
-    public LocalTaskDialer(Serving tasks, Endpoints endpoints, EnginePorts enginePorts) {
+    public LocalTaskDialer(ServingTasks tasks, EndpointResolver endpoints, EnginePorts enginePorts) {
         this.tasks = tasks;
         this.endpoints = endpoints;
         this.enginePorts = enginePorts;
@@ -82,7 +82,7 @@ public final class LocalTaskDialer {
 
     /** Returns the host ports that the engine has bound, or is about to bind, for tasks. */
     public Set<Integer> enginePorts(PortConfig.Protocol protocol) {
-        return enginePorts.taken(protocol);
+        return enginePorts.inUse(protocol);
     }
 
     /** Connects to a task. Nothing has been read from the returned channel. */
@@ -96,45 +96,45 @@ public final class LocalTaskDialer {
      * @param bootstrapFactory creates the bootstrap, given the task's address
      */
     public CompletableFuture<Channel> connect(EventLoop loop, String taskId, int port,
-            Function<InetSocketAddress, Bootstrap> sockets) {
-        return connect(loop, taskId, PortConfig.Protocol.TCP, port, place -> sockets.apply(place)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+            Function<InetSocketAddress, Bootstrap> bootstrapFactory) {
+        return connect(loop, taskId, PortConfig.Protocol.TCP, port, address -> bootstrapFactory.apply(address)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        channel.pipeline().addLast(TcpKeepAlive.NOTICED, new HalfCloseHandler());
+                        channel.pipeline().addLast(TcpKeepAlive.INSTANCE, new HalfCloseHandler());
                     }
                 }));
     }
 
     /** Opens the task's end of a UDP flow, which forwards the task's replies to {@code client}. */
-    public CompletableFuture<FlowEndpoint> begin(EventLoop loop, String taskId, int port, FlowEndpoint client) {
+    public CompletableFuture<FlowEndpoint> openFlow(EventLoop loop, String taskId, int port, FlowEndpoint client) {
         return connect(loop, taskId, PortConfig.Protocol.UDP, port, _ -> new Bootstrap()
                 .channelFactory(UdpSocket::open)
                 .handler(new ChannelInboundHandlerAdapter()))
-                .thenApply(channel -> TaskUdpSocket.on(channel, client));
+                .thenApply(channel -> TaskUdpSocket.attach(channel, client));
     }
 
     /** Returns true if the task has this port published for UDP. */
-    boolean takesDatagrams(String taskId, int port) {
+    boolean acceptsDatagrams(String taskId, int port) {
         return tasks.container(taskId, PortConfig.Protocol.UDP, port).isPresent();
     }
 
     private CompletableFuture<Channel> connect(EventLoop loop, String taskId, PortConfig.Protocol protocol, int port,
-            Function<InetSocketAddress, Bootstrap> sockets) {
+            Function<InetSocketAddress, Bootstrap> bootstrapFactory) {
         Optional<ContainerRef> container = tasks.container(taskId, protocol, port);
         if (container.isEmpty()) {
             return CompletableFuture.failedFuture(new IOException("no task " + taskId + " with a published port " + port
                     + (protocol == PortConfig.Protocol.UDP ? "/udp" : "") + " runs here"));
         }
         Endpoint endpoint = new Endpoint(container.get(), protocol, port);
-        CompletableFuture<Channel> connection = ProxyChannels.within(LIMIT, loop);
-        InetSocketAddress address = known.get(endpoint);
+        CompletableFuture<Channel> connection = ProxyChannels.futureWithTimeout(TOTAL_TIMEOUT, loop);
+        InetSocketAddress address = addressCache.get(endpoint);
         if (address != null) {
-            connect(loop, sockets, endpoint, address, connection);
+            connect(loop, bootstrapFactory, endpoint, address, connection);
         } else {
-            Thread.ofVirtual().name("endpoint-" + taskId).start(() -> lookUp(loop, sockets, endpoint, connection));
+            Thread.ofVirtual().name("endpoint-" + taskId).start(() -> lookUp(loop, bootstrapFactory, endpoint, connection));
         }
         return connection;
     }
@@ -142,7 +142,7 @@ public final class LocalTaskDialer {
     /**
      * Returns the address at which this host reaches a published port of a task; empty if it is unreachable. May block.
      */
-    public Optional<InetSocketAddress> place(String taskId, IngressPort port) throws InterruptedException {
+    public Optional<InetSocketAddress> findAddress(String taskId, IngressPort port) throws InterruptedException {
         Optional<ContainerRef> container = tasks.container(taskId, port.getProtocol(), port.getTargetPort());
         if (container.isEmpty()) {
             return Optional.empty();
@@ -156,25 +156,25 @@ public final class LocalTaskDialer {
     }
 
     private InetSocketAddress lookUp(Endpoint endpoint) throws IOException, ContainerRuntimeException, InterruptedException {
-        InetSocketAddress found = known.get(endpoint);
-        if (found == null) {
-            found = endpoints.of(endpoint.container, endpoint.protocol, endpoint.port)
+        InetSocketAddress address = addressCache.get(endpoint);
+        if (address == null) {
+            address = endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)
                     .orElseThrow(() -> new IOException("task " + endpoint.container.taskId()
                             + " can't be reached at port " + endpoint.port
                             + ": it was started before that port was published, or its network is out of reach"));
-            if (known.size() >= MAX_KNOWN) {
-                known.clear(); // Most entries are for exited tasks.
+            if (addressCache.size() >= MAX_CACHE_SIZE) {
+                addressCache.clear(); // Most entries are for exited tasks.
             }
-            known.put(endpoint, found);
+            addressCache.put(endpoint, address);
         }
-        return found;
+        return address;
     }
 
-    private void lookUp(EventLoop loop, Function<InetSocketAddress, Bootstrap> sockets, Endpoint endpoint,
+    private void lookUp(EventLoop loop, Function<InetSocketAddress, Bootstrap> bootstrapFactory, Endpoint endpoint,
             CompletableFuture<Channel> connection) {
         try {
             InetSocketAddress address = lookUp(endpoint);
-            loop.execute(() -> connect(loop, sockets, endpoint, address, connection));
+            loop.execute(() -> connect(loop, bootstrapFactory, endpoint, address, connection));
         } catch (IOException | ContainerRuntimeException | RuntimeException e) {
             loop.execute(() -> connection.completeExceptionally(e));
         } catch (InterruptedException e) {
@@ -182,24 +182,24 @@ public final class LocalTaskDialer {
         }
     }
 
-    private void connect(EventLoop loop, Function<InetSocketAddress, Bootstrap> sockets, Endpoint endpoint,
+    private void connect(EventLoop loop, Function<InetSocketAddress, Bootstrap> bootstrapFactory, Endpoint endpoint,
             InetSocketAddress address, CompletableFuture<Channel> connection) {
-        Bootstrap socket = sockets.apply(address)
+        Bootstrap bootstrap = bootstrapFactory.apply(address)
                 .group(loop)
-                .option(ChannelOption.ALLOCATOR, ProxyChannels.BUFFERS)
+                .option(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .option(ChannelOption.AUTO_READ, false);
-        Consumer<ChannelFuture> then = connected -> {
+        Consumer<ChannelFuture> callback = connected -> {
             if (!connected.isSuccess()) {
-                known.remove(endpoint); // The engine may have assigned a new address.
+                addressCache.remove(endpoint); // The engine may have assigned a new address.
                 connection.completeExceptionally(connected.cause());
             } else if (!connection.complete(connected.channel())) {
                 ProxyChannels.close(connected.channel());
             }
         };
         if (endpoint.protocol == PortConfig.Protocol.UDP) {
-            var _ = socket.connect(address).addListener((ChannelFuture connected) -> then.accept(connected));
+            var _ = bootstrap.connect(address).addListener((ChannelFuture connected) -> callback.accept(connected));
         } else {
-            SourcePorts.OF_THIS_MACHINE.connect(socket, address, then);
+            SourcePorts.SYSTEM.connect(bootstrap, address, callback);
         }
     }
 }

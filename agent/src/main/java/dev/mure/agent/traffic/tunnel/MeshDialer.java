@@ -31,9 +31,9 @@ import java.util.stream.Stream;
  */
 public final class MeshDialer {
 
-    private static final int CONNECT_MILLIS = 1_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
-    private record Way(InetSocketAddress from, InetSocketAddress to) {}
+    private record MeshPath(InetSocketAddress source, InetSocketAddress destination) {}
 
     private final String nodeId;
     private final Supplier<RouteTable> routes;
@@ -48,25 +48,25 @@ public final class MeshDialer {
      * the task.
      */
     public CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port) {
-        Optional<Way> way = way(target, port);
-        if (way.isEmpty()) {
+        Optional<MeshPath> path = findPath(target, port);
+        if (path.isEmpty()) {
             return CompletableFuture.failedFuture(new IOException("no way past its agent"));
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
         // Bind to this node's mesh address: if the mesh is down the bind fails, so that nothing is sent unencrypted.
-        SourcePorts.OF_THIS_MACHINE.connect(new Bootstrap().group(loop)
+        SourcePorts.SYSTEM.connect(new Bootstrap().group(loop)
                 .channel(NioSocketChannel.class)
-                .localAddress(way.get().from)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-                .option(ChannelOption.ALLOCATOR, ProxyChannels.BUFFERS)
+                .localAddress(path.get().source)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                .option(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        channel.pipeline().addLast(TcpKeepAlive.NOTICED, new HalfCloseHandler());
+                        channel.pipeline().addLast(TcpKeepAlive.INSTANCE, new HalfCloseHandler());
                     }
-                }), way.get().to, connected -> {
+                }), path.get().destination, connected -> {
                     if (connected.isSuccess()) {
                         connection.complete(connected.channel());
                     } else {
@@ -76,14 +76,14 @@ public final class MeshDialer {
         return connection;
     }
 
-    private Optional<Way> way(RouteTarget target, int port) {
+    private Optional<MeshPath> findPath(RouteTarget target, int port) {
         RouteTable table = routes.get();
-        return place(table, nodeId).flatMap(from -> place(table, target.getNodeId())
-                .flatMap(to -> published(table, target, port).map(number -> new Way(new InetSocketAddress(from, 0),
-                        new InetSocketAddress(to, number)))));
+        return meshAddress(table, nodeId).flatMap(source -> meshAddress(table, target.getNodeId())
+                .flatMap(destination -> publishedPort(table, target, port).map(publishedNumber -> new MeshPath(new InetSocketAddress(source, 0),
+                        new InetSocketAddress(destination, publishedNumber)))));
     }
 
-    private static Optional<InetAddress> place(RouteTable table, String node) {
+    private static Optional<InetAddress> meshAddress(RouteTable table, String node) {
         return AddressRange.parse(table.mesh().getSubnet())
                 .flatMap(mesh -> table.mesh().getNodesList().stream()
                         .filter(member -> member.getNodeId().equals(node))
@@ -94,12 +94,12 @@ public final class MeshDialer {
     }
 
     /** Returns a published TCP port of the task that nodes open on all their addresses. */
-    private static Optional<Integer> published(RouteTable table, RouteTarget target, int port) {
+    private static Optional<Integer> publishedPort(RouteTable table, RouteTarget target, int port) {
         return table.services().values().stream()
                 .filter(route -> tasks(route).anyMatch(task -> task.getTaskId().equals(target.getTaskId())))
                 .flatMap(route -> route.getPortsList().stream())
-                .filter(one -> one.getTargetPort() == port && one.getProtocol() != Protocol.UDP
-                        && one.getOnlyAt().isEmpty() && !one.getClientAddressKept())
+                .filter(ingress -> ingress.getTargetPort() == port && ingress.getProtocol() != Protocol.UDP
+                        && ingress.getOnlyAt().isEmpty() && !ingress.getClientAddressKept())
                 .map(IngressPort::getPublishedPort)
                 .findFirst();
     }

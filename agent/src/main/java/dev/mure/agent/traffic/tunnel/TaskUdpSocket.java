@@ -26,7 +26,7 @@ final class TaskUdpSocket extends SimpleChannelInboundHandler<DatagramPacket> im
     }
 
     /** Takes over a socket that is connected to the task and has not been read from. */
-    static FlowEndpoint on(Channel channel, FlowEndpoint client) {
+    static FlowEndpoint attach(Channel channel, FlowEndpoint client) {
         TaskUdpSocket socket = new TaskUdpSocket(channel, client);
         channel.pipeline().addLast(socket);
         channel.config().setAutoRead(true);
@@ -34,33 +34,33 @@ final class TaskUdpSocket extends SimpleChannelInboundHandler<DatagramPacket> im
     }
 
     @Override
-    public void take(ByteBuf datagram) {
+    public void send(ByteBuf datagram) {
         var _ = channel.writeAndFlush(datagram).addListener((ChannelFuture sent) -> {
             if (!sent.isSuccess()) {
-                fail(sent.cause());
+                onError(sent.cause());
             }
         });
     }
 
     @Override
-    public void end() {
+    public void onPeerClosed() {
         ProxyChannels.close(channel);
     }
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
-        client.take(packet.content().retain());
+        client.send(packet.content().retain());
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        fail(cause);
+        onError(cause);
     }
 
     /** Closes the flow if the task's port is unreachable. Any other error only loses one datagram. */
-    private void fail(Throwable cause) {
+    private void onError(Throwable cause) {
         if (cause instanceof PortUnreachableException) {
-            client.end();
+            client.onPeerClosed();
         }
     }
 }

@@ -14,10 +14,10 @@ import java.util.function.Predicate;
  * @param advertisedHost the host that other agents connect to
  * @param advertisedPort the port that other agents connect to; empty for the listen port
  */
-record TunnelAddress(String host, int port, boolean movable, String advertisedHost, Optional<Integer> advertisedPort) {
+record TunnelAddress(String host, int port, boolean allowsOtherPort, String advertisedHost, Optional<Integer> advertisedPort) {
 
-    static final int USUAL_PORT = 7373;
-    private static final String EVERYWHERE = "0.0.0.0";
+    static final int DEFAULT_PORT = 7373;
+    private static final String WILDCARD_ADDRESS = "0.0.0.0";
 
     /**
      * Derives the address from the user's options.
@@ -25,27 +25,27 @@ record TunnelAddress(String host, int port, boolean movable, String advertisedHo
      * @param local the address from which this host reaches its managers
      * @param isLoopback tests whether an address is reachable only from this host
      */
-    static TunnelAddress of(TunnelOptions said, String own, Predicate<String> loopback) {
-        String advertised = said.advertisedHost().orElse(own);
-        Optional<Integer> port = said.listen().map(NodeAddress::port).or(said::advertisedPort);
+    static TunnelAddress of(TunnelOptions options, String local, Predicate<String> isLoopback) {
+        String advertised = options.advertisedHost().orElse(local);
+        Optional<Integer> port = options.listen().map(NodeAddress::port).or(options::advertisedPort);
         return new TunnelAddress(
-                said.listen().map(NodeAddress::host)
-                        .orElseGet(() -> loopback.test(advertised) ? advertised : EVERYWHERE),
-                port.orElse(USUAL_PORT), port.isEmpty(), advertised, said.advertisedPort());
+                options.listen().map(NodeAddress::host)
+                        .orElseGet(() -> isLoopback.test(advertised) ? advertised : WILDCARD_ADDRESS),
+                port.orElse(DEFAULT_PORT), port.isEmpty(), advertised, options.advertisedPort());
     }
 
     /**
      * Chooses one of the addresses from which this host reaches its managers. Prefers non-loopback addresses, and keeps
      * the previous choice if possible.
      */
-    static Optional<String> choose(List<String> own, Optional<String> before, Predicate<String> loopback) {
-        List<String> outside = own.stream().filter(address -> !loopback.test(address)).toList();
-        List<String> possible = outside.isEmpty() ? own : outside;
-        return before.filter(possible::contains).or(() -> possible.stream().findFirst());
+    static Optional<String> choose(List<String> local, Optional<String> previous, Predicate<String> isLoopback) {
+        List<String> external = local.stream().filter(address -> !isLoopback.test(address)).toList();
+        List<String> candidates = external.isEmpty() ? local : external;
+        return previous.filter(candidates::contains).or(() -> candidates.stream().findFirst());
     }
 
     /** Returns the advertised HOST:PORT. */
-    String address(int listeningPort) {
+    String advertisedAddress(int listeningPort) {
         return new NodeAddress(advertisedHost, advertisedPort.orElse(listeningPort)).toString();
     }
 }

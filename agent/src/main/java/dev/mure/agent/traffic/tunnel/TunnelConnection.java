@@ -21,20 +21,20 @@ import java.util.function.Consumer;
 public final class TunnelConnection extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
-    private final Consumer<TunnelConnection> whenFree;
-    private Optional<CompletableFuture<Void>> question = Optional.empty();
-    private boolean through;
+    private final Consumer<TunnelConnection> onIdle;
+    private Optional<CompletableFuture<Void>> pendingRequest = Optional.empty();
+    private boolean relaying;
     /** True if this side has finished the proxied connection. */
-    private boolean left;
+    private boolean releasedLocally;
     /** True if the other agent has finished the proxied connection. */
-    private boolean released;
+    private boolean releasedByPeer;
 
     /**
      * @param onIdle called each time the connection becomes available for another request
      */
-    TunnelConnection(Channel channel, Consumer<TunnelConnection> whenFree) {
+    TunnelConnection(Channel channel, Consumer<TunnelConnection> onIdle) {
         this.channel = channel;
-        this.whenFree = whenFree;
+        this.onIdle = onIdle;
     }
 
     Channel channel() {
@@ -45,42 +45,42 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
      * Requests a connection to a task. When the future completes, the channel is connected to the task. Fails with the
      * other agent's reason for a rejection.
      */
-    CompletableFuture<Void> ask(PassageRequest request) {
-        CompletableFuture<Void> answer = new CompletableFuture<>();
+    CompletableFuture<Void> sendRequest(PassageRequest request) {
+        CompletableFuture<Void> response = new CompletableFuture<>();
         if (channel.isActive()) {
-            question = Optional.of(answer);
+            pendingRequest = Optional.of(response);
             var _ = channel.writeAndFlush(request);
         } else {
-            answer.completeExceptionally(new IOException("its agent has ended the connection"));
+            response.completeExceptionally(new IOException("its agent has ended the connection"));
         }
-        return answer;
+        return response;
     }
 
     /** Releases the tunnel after both sides of the proxied connection have half-closed. */
-    void leave() {
-        left = true;
+    void release() {
+        releasedLocally = true;
         channel.config().setAutoRead(true); // To receive the peer's release, and later its close.
-        beFree();
+        recycleIfReleased();
     }
 
-    private void beFree() {
-        if (left && released) {
-            through = false;
-            left = false;
-            released = false;
-            whenFree.accept(this);
+    private void recycleIfReleased() {
+        if (releasedLocally && releasedByPeer) {
+            relaying = false;
+            releasedLocally = false;
+            releasedByPeer = false;
+            onIdle.accept(this);
         }
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        if (message instanceof PassageAnswer answer && question.isPresent()) {
-            hear(answer, question.get());
-        } else if (message instanceof PassageAnswer && through) {
-            released = true;
-            channel.pipeline().get(TunnelFrameDecoder.class).beginAnew();
-            beFree();
-        } else if (through) {
+        if (message instanceof PassageAnswer response && pendingRequest.isPresent()) {
+            onResponse(response, pendingRequest.get());
+        } else if (message instanceof PassageAnswer && relaying) {
+            releasedByPeer = true;
+            channel.pipeline().get(TunnelFrameDecoder.class).expectMessage();
+            recycleIfReleased();
+        } else if (relaying) {
             context.fireChannelRead(message);
         } else {
             ReferenceCountUtil.release(message);
@@ -88,21 +88,21 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void hear(PassageAnswer answer, CompletableFuture<Void> asked) {
-        question = Optional.empty();
-        if (answer.getRefusal().isEmpty()) {
-            through = true;
-            asked.complete(null);
+    private void onResponse(PassageAnswer response, CompletableFuture<Void> pending) {
+        pendingRequest = Optional.empty();
+        if (response.getRefusal().isEmpty()) {
+            relaying = true;
+            pending.complete(null);
         } else {
-            channel.pipeline().get(TunnelFrameDecoder.class).beginAnew();
-            asked.completeExceptionally(new IOException(answer.getRefusal()));
-            whenFree.accept(this);
+            channel.pipeline().get(TunnelFrameDecoder.class).expectMessage();
+            pending.completeExceptionally(new IOException(response.getRefusal()));
+            onIdle.accept(this);
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        question.ifPresent(asked -> asked.completeExceptionally(new IOException("its agent ended the connection")));
+        pendingRequest.ifPresent(pending -> pending.completeExceptionally(new IOException("its agent ended the connection")));
         context.fireChannelInactive();
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.agent.traffic.tunnel;
 
-import dev.mure.agent.traffic.tunnel.ConnectionPool.Way;
+import dev.mure.agent.traffic.tunnel.ConnectionPool.PoolKey;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.connections.CloseOnFailure;
@@ -39,18 +39,18 @@ import java.util.stream.Stream;
 public final class TunnelDialer {
 
     /** The maximum time from the connection attempt to the response. Allows for a lost packet and a busy host. */
-    private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final SslContext tls;
-    private final Predicate<String> removed;
-    private final ConnectionPool spares = new ConnectionPool();
+    private final Predicate<String> isRemoved;
+    private final ConnectionPool pool = new ConnectionPool();
 
     /**
      * @param isRemoved tests whether a node id was removed from the cluster
      */
-    public TunnelDialer(SslContext tls, Predicate<String> removed) {
+    public TunnelDialer(SslContext tls, Predicate<String> isRemoved) {
         this.tls = tls;
-        this.removed = removed;
+        this.isRemoved = isRemoved;
     }
 
     /** Opens a tunnelled TCP connection to a task. */
@@ -64,99 +64,99 @@ public final class TunnelDialer {
     }
 
     private CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, PassageRequest.Builder request) {
-        Attempt attempt = new Attempt(new Way(loop, target.getNodeId(), target.getTrafficAddress()),
+        Attempt attempt = new Attempt(new PoolKey(loop, target.getNodeId(), target.getTrafficAddress()),
                 request.setTaskId(target.getTaskId()).build());
-        attempt.begin();
+        attempt.start();
         return attempt.connection;
     }
 
     /** Releases a channel from {@link #connect} for reuse, after both sides have half-closed. */
-    public static void giveBack(Channel connection) {
-        Optional.ofNullable(connection.pipeline().get(TunnelConnection.class)).ifPresent(TunnelConnection::leave); // Absent if closed.
+    public static void release(Channel connection) {
+        Optional.ofNullable(connection.pipeline().get(TunnelConnection.class)).ifPresent(TunnelConnection::release); // Absent if closed.
     }
 
     private final class Attempt {
 
-        private final Way way;
+        private final PoolKey key;
         private final PassageRequest request;
         private final CompletableFuture<Channel> connection;
 
-        Attempt(Way way, PassageRequest request) {
-            this.way = way;
+        Attempt(PoolKey key, PassageRequest request) {
+            this.key = key;
             this.request = request;
-            connection = ProxyChannels.within(LIMIT, way.loop());
+            connection = ProxyChannels.futureWithTimeout(TIMEOUT, key.loop());
         }
 
-        void begin() {
-            Optional<TunnelConnection> spare = spares.take(way);
-            if (spare.isPresent()) {
+        void start() {
+            Optional<TunnelConnection> pooled = pool.acquire(key);
+            if (pooled.isPresent()) {
                 // The pooled connection may have just been closed. The task has then not seen the request, so a retry
                 // is safe.
-                ask(spare.get(), _ -> lookUp());
+                sendRequest(pooled.get(), _ -> resolveAndConnect());
             } else {
-                lookUp();
+                resolveAndConnect();
             }
         }
 
-        private void fail(Throwable why) {
-            connection.completeExceptionally(why);
+        private void fail(Throwable cause) {
+            connection.completeExceptionally(cause);
         }
 
-        private void lookUp() {
-            Optional<NodeAddress> address = NodeAddress.parse(way.address());
+        private void resolveAndConnect() {
+            Optional<NodeAddress> address = NodeAddress.parse(key.address());
             if (address.isEmpty()) {
-                fail(new IOException(way.address() + " is not HOST:PORT"));
+                fail(new IOException(key.address() + " is not HOST:PORT"));
                 return;
             }
             Thread.ofVirtual().name("look-up-" + address.get().host()).start(() -> {
                 try {
-                    InetSocketAddress found = address.get().lookUp().getFirst();
-                    way.loop().execute(() -> connect(found));
+                    InetSocketAddress resolved = address.get().resolve().getFirst();
+                    key.loop().execute(() -> connect(resolved));
                 } catch (IOException e) {
-                    way.loop().execute(() -> fail(new IOException("unknown host " + address.get().host(), e)));
+                    key.loop().execute(() -> fail(new IOException("unknown host " + address.get().host(), e)));
                 }
             });
         }
 
         private void connect(InetSocketAddress address) {
-            Bootstrap socket = new Bootstrap().group(way.loop())
+            Bootstrap bootstrap = new Bootstrap().group(key.loop())
                     .channel(NioSocketChannel.class)
-                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(LIMIT.toMillis()))
-                    .option(ChannelOption.ALLOCATOR, ProxyChannels.BUFFERS)
+                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(TIMEOUT.toMillis()))
+                    .option(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                     .handler(new ChannelInitializer<Channel>() {
                         @Override
                         protected void initChannel(Channel channel) {
                             SslHandler handshake = tls.newHandler(channel.alloc());
-                            handshake.setHandshakeTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-                            channel.pipeline().addLast(TcpKeepAlive.NOTICED, handshake,
+                            handshake.setHandshakeTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                            channel.pipeline().addLast(TcpKeepAlive.INSTANCE, handshake,
                                     new TunnelFrameDecoder(PassageAnswer.parser()),
                                     new TunnelFrameEncoder(), CloseOnFailure.INSTANCE);
-                            var _ = handshake.handshakeFuture().addListener(done -> greet(channel, done));
+                            var _ = handshake.handshakeFuture().addListener(done -> onHandshakeDone(channel, done));
                         }
                     });
-            SourcePorts.OF_THIS_MACHINE.connect(socket, address, connected -> {
+            SourcePorts.SYSTEM.connect(bootstrap, address, connected -> {
                 if (!connected.isSuccess()) {
                     fail(connected.cause());
                 }
             });
         }
 
-        private void greet(Channel channel, Future<?> handshake) {
-            Optional<Throwable> objection = handshake.isSuccess()
-                    ? objection(TunnelTls.peer(channel))
-                    : Optional.of(reason(handshake.cause()));
-            if (objection.isPresent() || connection.isDone()) {
-                objection.ifPresent(this::fail);
+        private void onHandshakeDone(Channel channel, Future<?> handshake) {
+            Optional<Throwable> error = handshake.isSuccess()
+                    ? verifyPeer(TunnelTls.peerNodeId(channel))
+                    : Optional.of(unwrap(handshake.cause()));
+            if (error.isPresent() || connection.isDone()) {
+                error.ifPresent(this::fail);
                 ProxyChannels.close(channel);
                 return;
             }
-            TunnelConnection line = new TunnelConnection(channel, free -> spares.put(way, free));
-            channel.pipeline().addLast(line);
-            ask(line, this::fail);
+            TunnelConnection tunnel = new TunnelConnection(channel, idle -> pool.release(key, idle));
+            channel.pipeline().addLast(tunnel);
+            sendRequest(tunnel, this::fail);
         }
 
         /** Unwraps a certificate error, because only that exception describes what is wrong with the certificate. */
-        private static Throwable reason(Throwable failure) {
+        private static Throwable unwrap(Throwable failure) {
             return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                     .filter(CertificateException.class::isInstance)
                     .findFirst()
@@ -167,31 +167,31 @@ public final class TunnelDialer {
          * Verifies the peer's node id, so that a node that took over another node's address receives none of its
          * connections.
          */
-        private Optional<Throwable> objection(String peer) {
-            return peer.equals(way.nodeId()) && !removed.test(peer)
+        private Optional<Throwable> verifyPeer(String peer) {
+            return peer.equals(key.nodeId()) && !isRemoved.test(peer)
                     ? Optional.empty()
-                    : Optional.of(new IOException("node " + peer + " answers at " + way.address()));
+                    : Optional.of(new IOException("node " + peer + " answers at " + key.address()));
         }
 
         /**
          * @param onClosed called if the connection turns out to be closed
          */
-        private void ask(TunnelConnection line, Consumer<Throwable> broken) {
-            CompletableFuture<Void> answer = line.ask(request);
-            var _ = answer.whenComplete((_, refusal) -> {
-                if (refusal == null) {
-                    if (!connection.complete(line.channel())) {
-                        ProxyChannels.close(line.channel()); // The attempt has timed out.
+        private void sendRequest(TunnelConnection tunnel, Consumer<Throwable> onClosed) {
+            CompletableFuture<Void> response = tunnel.sendRequest(request);
+            var _ = response.whenComplete((_, rejection) -> {
+                if (rejection == null) {
+                    if (!connection.complete(tunnel.channel())) {
+                        ProxyChannels.close(tunnel.channel()); // The attempt has timed out.
                     }
-                } else if (line.channel().isActive()) {
-                    fail(refusal);
+                } else if (tunnel.channel().isActive()) {
+                    fail(rejection);
                 } else if (!connection.isDone()) {
-                    broken.accept(refusal);
+                    onClosed.accept(rejection);
                 }
             });
             var _ = connection.whenComplete((_, _) -> {
-                if (!answer.isDone()) {
-                    ProxyChannels.close(line.channel());
+                if (!response.isDone()) {
+                    ProxyChannels.close(tunnel.channel());
                 }
             });
         }

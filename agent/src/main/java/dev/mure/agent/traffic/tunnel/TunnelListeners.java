@@ -26,30 +26,30 @@ public final class TunnelListeners implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(TunnelListeners.class);
 
-    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
     /** The maximum wait for this agent's previous port: a closed port is free only after the selector's next select. */
-    private static final Duration RELEASE = Duration.ofSeconds(2);
-    private static final Duration SOON = Duration.ofMillis(10);
+    private static final Duration PORT_RELEASE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration BIND_RETRY_DELAY = Duration.ofMillis(10);
 
-    private final TunnelServer door;
-    private final TunnelOptions said;
+    private final TunnelServer server;
+    private final TunnelOptions options;
     private final Supplier<List<String>> managers;
     private final Thread thread = Thread.ofVirtual().name("traffic-door").unstarted(this::run);
-    private final CountDownLatch firstLook = new CountDownLatch(1);
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
     // Accessed only by the reconcile thread.
-    private Optional<TunnelAddress> place = Optional.empty();
-    private Optional<Channel> open = Optional.empty();
-    private String trouble = "";
+    private Optional<TunnelAddress> currentAddress = Optional.empty();
+    private Optional<Channel> listener = Optional.empty();
+    private String lastError = "";
 
     private volatile String address = "";
-    private volatile int port = TunnelAddress.USUAL_PORT;
+    private volatile int port = TunnelAddress.DEFAULT_PORT;
 
     /**
      * @param managers supplies the known manager addresses
      */
-    public TunnelListeners(TunnelServer door, TunnelOptions said, Supplier<List<String>> managers) {
-        this.door = door;
-        this.said = said;
+    public TunnelListeners(TunnelServer server, TunnelOptions options, Supplier<List<String>> managers) {
+        this.server = server;
+        this.options = options;
         this.managers = managers;
     }
 
@@ -59,7 +59,7 @@ public final class TunnelListeners implements AutoCloseable {
      */
     public void start(Duration timeout) throws InterruptedException {
         thread.start();
-        boolean _ = firstLook.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        boolean _ = firstAttempt.await(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Returns the HOST:PORT for other agents; empty while the server is not listening. */
@@ -75,70 +75,70 @@ public final class TunnelListeners implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                look();
-                firstLook.countDown();
-                Thread.sleep(LOOK);
+                reconcile();
+                firstAttempt.countDown();
+                Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException e) {
-            open.ifPresent(ProxyChannels::close);
+            listener.ifPresent(ProxyChannels::close);
         }
     }
 
-    private void look() throws InterruptedException {
-        Optional<TunnelAddress> wanted =
-                said.advertisedHost().or(this::own).map(own -> TunnelAddress.of(said, own, LocalAddress::isLoopback));
+    private void reconcile() throws InterruptedException {
+        Optional<TunnelAddress> desired =
+                options.advertisedHost().or(this::detectLocalHost).map(host -> TunnelAddress.of(options, host, LocalAddress::isLoopback));
         // Keep listening while no address is available: an address that is lost briefly usually comes back.
-        if (wanted.isPresent() && (open.isEmpty() || !wanted.equals(place))) {
-            boolean wasOurs = open.isPresent() && port == wanted.get().port();
-            shut();
-            open(wanted.get(), Deadline.in(wasOurs ? RELEASE : Duration.ZERO));
+        if (desired.isPresent() && (listener.isEmpty() || !desired.equals(currentAddress))) {
+            boolean samePort = listener.isPresent() && port == desired.get().port();
+            closeListener();
+            listen(desired.get(), Deadline.after(samePort ? PORT_RELEASE_TIMEOUT : Duration.ZERO));
         }
     }
 
-    private Optional<String> own() {
-        List<String> found = new ArrayList<>();
+    private Optional<String> detectLocalHost() {
+        List<String> localHosts = new ArrayList<>();
         for (String manager : managers.get()) {
             try {
-                found.add(LocalAddress.towards(NodeAddress.parse(manager)
+                localHosts.add(LocalAddress.towards(NodeAddress.parse(manager)
                         .orElseThrow(() -> new IOException("it is not HOST:PORT"))));
             } catch (IOException e) {
                 log.debug("No way to {}: {}", manager, e.getMessage());
             }
         }
-        return TunnelAddress.choose(found, place.map(TunnelAddress::advertisedHost), LocalAddress::isLoopback);
+        return TunnelAddress.choose(localHosts, currentAddress.map(TunnelAddress::advertisedHost), LocalAddress::isLoopback);
     }
 
-    private void open(TunnelAddress wanted, Deadline released) throws InterruptedException {
-        place = Optional.of(wanted);
+    private void listen(TunnelAddress desired, Deadline releaseDeadline) throws InterruptedException {
+        currentAddress = Optional.of(desired);
         try {
-            Channel opened = bind(wanted, released);
-            open = Optional.of(opened);
-            port = ((InetSocketAddress) opened.localAddress()).getPort();
-            address = wanted.address(port);
-            trouble = "";
+            Channel channel = bind(desired, releaseDeadline);
+            listener = Optional.of(channel);
+            port = ((InetSocketAddress) channel.localAddress()).getPort();
+            address = desired.advertisedAddress(port);
+            lastError = "";
             log.info("Other agents find this one at {}", address);
         } catch (IOException e) {
-            String now = String.valueOf(e.getMessage());
-            if (!now.equals(trouble)) {
+            String error = String.valueOf(e.getMessage());
+            if (!error.equals(lastError)) {
                 log.warn("Other agents can't pass on connections to tasks of this node, trying on: {}: {}",
-                        new NodeAddress(wanted.host(), wanted.port()), now);
+                        new NodeAddress(desired.host(), desired.port()), error);
             }
-            trouble = now;
+            lastError = error;
         }
     }
 
     /**
      * Falls back to an ephemeral port if allowed, because several agents on one host cannot all use the default port.
      */
-    private Channel bind(TunnelAddress wanted, Deadline released) throws IOException, InterruptedException {
+    private Channel bind(TunnelAddress desired, Deadline releaseDeadline) throws IOException, InterruptedException {
         while (true) {
             try {
-                return door.open(new InetSocketAddress(wanted.host(), wanted.port()));
+                return server.listen(new InetSocketAddress(desired.host(), desired.port()));
             } catch (IOException e) {
-                if (!released.isOver()) {
-                    Thread.sleep(SOON);
-                } else if (wanted.movable()) {
-                    return door.open(new InetSocketAddress(wanted.host(), 0));
+                if (!releaseDeadline.isExpired()) {
+                    Thread.sleep(BIND_RETRY_DELAY);
+                } else if (desired.allowsOtherPort()) {
+                    return server.listen(new InetSocketAddress(desired.host(), 0));
                 } else {
                     throw e;
                 }
@@ -146,11 +146,11 @@ public final class TunnelListeners implements AutoCloseable {
         }
     }
 
-    private void shut() throws InterruptedException {
+    private void closeListener() throws InterruptedException {
         address = "";
-        if (open.isPresent()) {
-            open.get().close().await();
-            open = Optional.empty();
+        if (listener.isPresent()) {
+            listener.get().close().await();
+            listener = Optional.empty();
         }
     }
 

@@ -43,47 +43,47 @@ public final class TunnelServer {
 
     private static final Logger log = LoggerFactory.getLogger(TunnelServer.class);
 
-    private static final Duration HANDSHAKE = Duration.ofSeconds(5);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
     /** Longer than agents keep idle connections in their pools. */
-    private static final Duration SILENCE = Duration.ofSeconds(60);
-    private static final int MAX_SILENT = 2_000;
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+    private static final int MAX_IDLE_CONNECTIONS = 2_000;
 
     private final EventLoopGroup loops;
     private final SslContext tls;
-    private final LocalTaskDialer tasks;
-    private final Predicate<String> removed;
-    private final ConnectionLimiter passages;
-    private final FlowLimiter flows;
-    private final IdleTracker<Channel> silent = new IdleTracker<>(MAX_SILENT);
-    private final ChannelGroup lines = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    private final LocalTaskDialer localDialer;
+    private final Predicate<String> isRemoved;
+    private final ConnectionLimiter connectionLimiter;
+    private final FlowLimiter flowLimiter;
+    private final IdleTracker<Channel> idleConnections = new IdleTracker<>(MAX_IDLE_CONNECTIONS);
+    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
     /**
      * @param isRemoved tests whether a node id was removed from the cluster
      */
-    public TunnelServer(EventLoopGroup loops, SslContext tls, LocalTaskDialer tasks, Predicate<String> removed, ConnectionLimiter passages,
-            FlowLimiter flows) {
+    public TunnelServer(EventLoopGroup loops, SslContext tls, LocalTaskDialer localDialer, Predicate<String> isRemoved, ConnectionLimiter connectionLimiter,
+            FlowLimiter flowLimiter) {
         this.loops = loops;
         this.tls = tls;
-        this.tasks = tasks;
-        this.removed = removed;
-        this.passages = passages;
-        this.flows = flows;
+        this.localDialer = localDialer;
+        this.isRemoved = isRemoved;
+        this.connectionLimiter = connectionLimiter;
+        this.flowLimiter = flowLimiter;
     }
 
     /** Starts listening on one more address; close the returned channel to stop. Blocks. */
-    Channel open(InetSocketAddress address) throws IOException, InterruptedException {
+    Channel listen(InetSocketAddress address) throws IOException, InterruptedException {
         var bound = new ServerBootstrap().group(loops)
                 .channel(NioServerSocketChannel.class)
-                .childOption(ChannelOption.ALLOCATOR, ProxyChannels.BUFFERS)
+                .childOption(ChannelOption.ALLOCATOR, ProxyChannels.ALLOCATOR)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        lines.add(channel);
+                        connections.add(channel);
                         SslHandler handshake = tls.newHandler(channel.alloc());
-                        handshake.setHandshakeTimeout(HANDSHAKE.toMillis(), TimeUnit.MILLISECONDS);
-                        channel.pipeline().addLast(TcpKeepAlive.NOTICED, handshake,
+                        handshake.setHandshakeTimeout(HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+                        channel.pipeline().addLast(TcpKeepAlive.INSTANCE, handshake,
                                 new TunnelFrameDecoder(PassageRequest.parser()),
-                                new TunnelFrameEncoder(), CloseOnFailure.INSTANCE, new Requests());
+                                new TunnelFrameEncoder(), CloseOnFailure.INSTANCE, new RequestHandler());
                     }
                 })
                 .bind(address)
@@ -95,42 +95,42 @@ public final class TunnelServer {
     }
 
     /** Closes all tunnel connections except those that are relaying a TCP connection. */
-    public void end() {
-        lines.stream().filter(line -> !isPassage(line)).forEach(ProxyChannels::close);
+    public void closeNonRelaying() {
+        connections.stream().filter(connection -> !isRelaying(connection)).forEach(ProxyChannels::close);
     }
 
-    private static boolean isPassage(Channel line) {
-        return line.pipeline().get(Requests.class) == null && line.pipeline().get(DatagramTunnelHandler.class) == null;
+    private static boolean isRelaying(Channel connection) {
+        return connection.pipeline().get(RequestHandler.class) == null && connection.pipeline().get(DatagramTunnelHandler.class) == null;
     }
 
     /** Handles an idle tunnel connection that is waiting for a request. */
-    private final class Requests extends ChannelInboundHandlerAdapter {
+    private final class RequestHandler extends ChannelInboundHandlerAdapter {
 
-        private Optional<ScheduledFuture<?>> limit = Optional.empty();
+        private Optional<ScheduledFuture<?>> idleTimer = Optional.empty();
 
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
-            beginToWait(context);
-            if (passages.areEnding()) {
+            startIdleTimer(context);
+            if (connectionLimiter.isShuttingDown()) {
                 context.executor().execute(() -> ProxyChannels.close(context.channel()));
             }
         }
 
         @Override
         public void handlerRemoved(ChannelHandlerContext context) {
-            endToWait(context);
+            stopIdleTimer(context);
         }
 
-        private void beginToWait(ChannelHandlerContext context) {
-            silent.add(context.channel()).ifPresent(ProxyChannels::close);
-            limit = Optional
-                    .of(context.executor().schedule(() -> ProxyChannels.close(context.channel()), SILENCE.toMillis(),
+        private void startIdleTimer(ChannelHandlerContext context) {
+            idleConnections.touch(context.channel()).ifPresent(ProxyChannels::close);
+            idleTimer = Optional
+                    .of(context.executor().schedule(() -> ProxyChannels.close(context.channel()), IDLE_TIMEOUT.toMillis(),
                             TimeUnit.MILLISECONDS));
         }
 
-        private void endToWait(ChannelHandlerContext context) {
-            silent.remove(context.channel());
-            limit.ifPresent(running -> running.cancel(false));
+        private void stopIdleTimer(ChannelHandlerContext context) {
+            idleConnections.remove(context.channel());
+            idleTimer.ifPresent(timer -> timer.cancel(false));
         }
 
         @Override
@@ -140,72 +140,72 @@ public final class TunnelServer {
                 ProxyChannels.close(context.channel());
                 return;
             }
-            endToWait(context);
+            stopIdleTimer(context);
             Channel channel = context.channel();
-            String node = TunnelTls.peer(channel);
-            if (removed.test(node)) {
-                refuse(context, new IOException("node " + node + " was removed from the cluster"));
+            String node = TunnelTls.peerNodeId(channel);
+            if (isRemoved.test(node)) {
+                reject(context, new IOException("node " + node + " was removed from the cluster"));
                 ProxyChannels.close(channel);
                 return;
             }
             // Count the connection now: until the task accepts it, nothing else would keep this process from exiting.
-            if (!passages.beginIfStillPossible()) {
-                refuse(context, new IOException("the agent of this node "
-                        + (passages.areEnding() ? "ends" : "passes on as many connections as it may")));
+            if (!connectionLimiter.tryAcquireUnlessShuttingDown()) {
+                reject(context, new IOException("the agent of this node "
+                        + (connectionLimiter.isShuttingDown() ? "ends" : "passes on as many connections as it may")));
                 return;
             }
             if (request.getDatagramPort() != 0) {
-                passages.found(); // Flows can be rerouted, so they do not count.
-                passages.end();
-                letDatagramsThrough(context, request);
+                connectionLimiter.onConnectFinished(); // Flows can be rerouted, so they do not count.
+                connectionLimiter.release();
+                startDatagramTunnel(context, request);
                 return;
             }
-            var _ = tasks.connect(channel.eventLoop(), request.getTaskId(), request.getTargetPort())
+            var _ = localDialer.connect(channel.eventLoop(), request.getTaskId(), request.getTargetPort())
                     .whenComplete((task, failure) -> {
                         if (failure == null && channel.isActive()) {
-                            letThrough(channel, task);
-                            passages.found();
+                            startRelay(channel, task);
+                            connectionLimiter.onConnectFinished();
                             return;
                         }
-                        passages.found();
-                        passages.end();
+                        connectionLimiter.onConnectFinished();
+                        connectionLimiter.release();
                         if (failure == null) {
                             ProxyChannels.close(task);
                         } else if (channel.isActive()) {
-                            refuse(context, failure);
+                            reject(context, failure);
                         }
                     });
         }
 
-        private void letDatagramsThrough(ChannelHandlerContext context, PassageRequest request) {
+        private void startDatagramTunnel(ChannelHandlerContext context, PassageRequest request) {
             Channel channel = context.channel();
-            if (!tasks.takesDatagrams(request.getTaskId(), request.getDatagramPort())) {
-                refuse(context, new IOException("no task " + request.getTaskId() + " with a published port "
+            if (!localDialer.acceptsDatagrams(request.getTaskId(), request.getDatagramPort())) {
+                reject(context, new IOException("no task " + request.getTaskId() + " with a published port "
                         + request.getDatagramPort() + "/udp runs here"));
                 return;
             }
-            String node = TunnelTls.peer(channel);
+            String node = TunnelTls.peerNodeId(channel);
             channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
-            channel.pipeline().replace(this, null, new DatagramTunnelHandler(channel, tasks, request.getTaskId(),
-                    request.getDatagramPort(), flows, () -> removed.test(node)));
+            channel.pipeline().replace(this, null, new DatagramTunnelHandler(channel, localDialer, request.getTaskId(),
+                    request.getDatagramPort(), flowLimiter, () -> isRemoved.test(node)));
             var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
         }
 
-        private void refuse(ChannelHandlerContext context, Throwable why) {
-            log.debug("Refused: {}", why.getMessage());
-            context.pipeline().get(TunnelFrameDecoder.class).beginAnew();
+        private void reject(ChannelHandlerContext context, Throwable cause) {
+            log.debug("Refused: {}", cause.getMessage());
+            context.pipeline().get(TunnelFrameDecoder.class).expectMessage();
             var _ = context
-                    .writeAndFlush(PassageAnswer.newBuilder().setRefusal(String.valueOf(why.getMessage())).build());
-            beginToWait(context);
+                    .writeAndFlush(PassageAnswer.newBuilder().setRefusal(String.valueOf(cause.getMessage())).build());
+            startIdleTimer(context);
         }
 
-        private void letThrough(Channel channel, Channel task) {
+        private void startRelay(Channel channel, Channel task) {
             channel.pipeline().remove(this);
             var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
-            var _ = TcpRelay.between(channel, task).whenComplete((_, _) -> passages.end()).thenRun(() -> {
+            var _ = TcpRelay.between(channel, task).whenComplete((_, _) -> connectionLimiter.release()).thenRun(() -> {
                 ProxyChannels.close(task);
                 // Signal to the other agent that it may reuse the connection.
-                channel.pipeline().addLast(new Requests());
+                channel.pipeline().addLast(new RequestHandler());
                 channel.config().setAutoRead(true);
                 var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
             });

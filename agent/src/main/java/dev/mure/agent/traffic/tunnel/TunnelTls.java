@@ -19,7 +19,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 /** Mutual TLS between agents: each side presents the certificate of a node of this cluster, with any role. */
 public final class TunnelTls {
 
-    private static final Set<NodeRole> ALL = EnumSet.allOf(NodeRole.class);
+    private static final Set<NodeRole> ALL_ROLES = EnumSet.allOf(NodeRole.class);
 
     private TunnelTls() {}
 
@@ -35,7 +35,7 @@ public final class TunnelTls {
 
     private static SslContext build(SslContextBuilder builder, NodeTls node) {
         try {
-            return builder.trustManager(node.accepting(ALL)).sslProvider(GrpcTls.PROVIDER).protocols(NodeTls.PROTOCOL)
+            return builder.trustManager(node.trustManager(ALL_ROLES)).sslProvider(GrpcTls.PROVIDER).protocols(NodeTls.PROTOCOL)
                     .build();
         } catch (SSLException e) {
             throw new IllegalStateException("this JDK has no " + NodeTls.PROTOCOL, e);
@@ -43,7 +43,7 @@ public final class TunnelTls {
     }
 
     /** Returns the node id of the peer. Call it only after the handshake. */
-    static String peer(Channel channel) {
+    static String peerNodeId(Channel channel) {
         try {
             return NodeIdentity.of((X509Certificate) channel.pipeline().get(SslHandler.class).engine().getSession()
                     .getPeerCertificates()[0]).nodeId();

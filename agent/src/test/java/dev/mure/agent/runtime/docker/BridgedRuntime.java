@@ -48,7 +48,7 @@ final class BridgedRuntime
 
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
-        for (ExistingContainer held : runtime().inventory(scope)) {
+        for (ExistingContainer held : runtime().listContainers(scope)) {
             runtime().remove(held.container());
         }
         runtime().close();

@@ -25,7 +25,7 @@ class ContainerCreateRequestTest {
     private static Map<ExposedPort, Ports.Binding[]> bindings(boolean rootless, IngressPort... ports) {
         ContainerRequest request = new ContainerRequest("t1", "s1", "web", 1, 1, TaskSpec.getDefaultInstance(),
                 Optional.empty(), List.of(), Optional.empty(), List.of(ports), NetworkAttachments.NONE);
-        CreateContainerCmd create = ContainerCreateRequest.fill(new CreateContainerCmdImpl(_ -> null, null, "web:1"),
+        CreateContainerCmd create = ContainerCreateRequest.populate(new CreateContainerCmdImpl(_ -> null, null, "web:1"),
                 new NodeScope("c1", "n1"), request, Optional.empty(), rootless);
         Ports bound = Objects.requireNonNull(create.getHostConfig()).getPortBindings();
         return bound == null ? Map.of() : bound.getBindings();

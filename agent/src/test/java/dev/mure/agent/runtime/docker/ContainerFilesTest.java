@@ -66,7 +66,7 @@ class ContainerFilesTest {
 
     @AfterEach
     void close() throws Exception {
-        for (var held : runtime.inventory(SCOPE)) {
+        for (var held : runtime.listContainers(SCOPE)) {
             runtime.remove(held.container());
         }
         runtime.close();
@@ -187,7 +187,7 @@ class ContainerFilesTest {
         Files.createDirectories(root.resolve(".half"));
         try (DockerRuntime next =
                 new DockerRuntime(engine.address(), DockerFiles.in(root, directory.resolve("programs")))) {
-            next.inventory(SCOPE);
+            next.listContainers(SCOPE);
         }
         assertThat(root).isDirectoryContaining("glob:**/held");
         assertThat(root.toFile().list()).containsExactly("held");

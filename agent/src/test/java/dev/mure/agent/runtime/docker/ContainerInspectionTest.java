@@ -55,8 +55,8 @@ class ContainerInspectionTest {
                     {"Start": "2026-01-01T09:00:00Z", "ExitCode": 1, "Output": "no answer"},
                     {"Start": "2026-01-01T%sZ", "ExitCode": %d, "Output": "Health check exceeded timeout (1s)"}]}},
                  "Config": {"Image": "redis:3.0.6"}, "NetworkSettings": {"Networks": {}, "Ports": {}}}
-                """.formatted(begun, code)).checked();
-        assertThat(health.isCertain(able == null ? Instant.MAX : Instant.parse("2026-01-01T" + able + "Z")))
+                """.formatted(begun, code)).engineHealth();
+        assertThat(health.isConclusive(able == null ? Instant.MAX : Instant.parse("2026-01-01T" + able + "Z")))
                 .isEqualTo(certain);
     }
 
@@ -89,11 +89,11 @@ class ContainerInspectionTest {
                 """;
         ContainerInspection inspection = inspection(true, running);
         assertThat(inspection.ports()).extracting(PortConfig::getPublishedPort).containsExactly(8080);
-        assertThat(inspection.ownPort(PortConfig.Protocol.TCP, 80))
+        assertThat(inspection.loopbackEndpoint(PortConfig.Protocol.TCP, 80))
                 .contains(new InetSocketAddress(InetAddress.getLoopbackAddress(), 49_153));
-        assertThat(inspection.ownPort(PortConfig.Protocol.UDP, 80))
+        assertThat(inspection.loopbackEndpoint(PortConfig.Protocol.UDP, 80))
                 .contains(new InetSocketAddress(InetAddress.getLoopbackAddress(), 49_154));
-        assertThat(inspection.ownPort(PortConfig.Protocol.TCP, 443)).isEmpty();
+        assertThat(inspection.loopbackEndpoint(PortConfig.Protocol.TCP, 443)).isEmpty();
         assertThat(inspection(false, running).ports()).as("an engine may be told to publish there").hasSize(3);
     }
 

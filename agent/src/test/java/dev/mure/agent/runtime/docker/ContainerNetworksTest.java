@@ -55,7 +55,7 @@ class ContainerNetworksTest {
             assertThat(addresses(engine, container)).isEqualTo(Map.of(shop, "10.213.0.7", back, "10.213.1.9"));
             assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 80)).isPresent();
             // An answer that nobody lived to see: all of it is tried again.
-            ContainerNetworks.connectFurther(engine, container, attachments);
+            ContainerNetworks.connectAdditional(engine, container, attachments);
             runtime.remove(container);
             for (String network : List.of(shop, back)) {
                 engine.run("remove network", SOON, docker -> docker.removeNetworkCmd(network).exec());

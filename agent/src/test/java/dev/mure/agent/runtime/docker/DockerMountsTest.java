@@ -73,18 +73,18 @@ class DockerMountsTest {
                 "trap 'echo ended in time >/data/file; exit' TERM; echo ready; while :; do sleep 0.1; done", left);
         await().atMost(SOON).until(() -> runtime.logs(running, 1).contains("ready"));
         ContainerRef foreign = run(new NodeScope("elsewhere", "old"), "sleep 1000", "");
-        List<NeighbourContainer> found = runtime.neighbours(SCOPE);
+        List<NeighbourContainer> found = runtime.listNeighbours(SCOPE);
         assertThat(found).singleElement().satisfies(container -> {
             assertThat(container.nodeId()).isEqualTo("old");
             assertThat(container.container()).isEqualTo(running);
-            assertThat(container.user()).isEqualTo(SlotKey.newBuilder().setServiceId("service-1").setSlot(1).build());
+            assertThat(container.slot()).isEqualTo(SlotKey.newBuilder().setServiceId("service-1").setSlot(1).build());
             assertThat(container.volumes()).containsExactly("left");
         });
-        assertThat(runtime.volumes()).contains("left").allMatch(name -> name.length() < 64);
+        assertThat(runtime.listVolumes()).contains("left").allMatch(name -> name.length() < 64);
 
-        runtime.clear(found.getFirst());
-        runtime.clear(found.getFirst());
-        assertThat(runtime.neighbours(SCOPE)).isEmpty();
+        runtime.removeNeighbour(found.getFirst());
+        runtime.removeNeighbour(found.getFirst());
+        assertThat(runtime.listNeighbours(SCOPE)).isEmpty();
         assertThat(output(READ, "mounts { type: VOLUME source: 'left' target: '/data' }"))
                 .containsExactly("ended in time");
         runtime.remove(foreign);

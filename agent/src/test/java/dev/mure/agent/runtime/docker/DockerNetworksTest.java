@@ -11,13 +11,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DockerNetworksTest {
 
-    private static final DockerNetworks.Wanted NETWORK = new DockerNetworks.Wanted("shop", Map.of(), "mure-shop",
+    private static final DockerNetworks.BridgeSpec NETWORK = new DockerNetworks.BridgeSpec("shop", Map.of(), "mure-shop",
             "10.64.0.0/18", "10.64.0.128/26", "10.64.0.129", 1420);
 
     @ParameterizedTest
     @CsvSource({"1.41,false", "1.47,false", "1.48,true", "1.52,true"})
     void enginesThatCloseBridgesAreToldNotTo(String version, boolean told) {
-        assertThat(DockerNetworks.options(NETWORK, ApiVersion.common(version)))
+        assertThat(DockerNetworks.options(NETWORK, ApiVersion.negotiate(version)))
                 .containsEntry("com.docker.network.driver.mtu", "1420")
                 .satisfies(options -> assertThat(
                         "nat-unprotected".equals(options.get("com.docker.network.bridge.gateway_mode_ipv4")))
@@ -32,7 +32,7 @@ class DockerNetworksTest {
     @Test
     void containersOfAnotherMachineAreOutOfReach() throws InterruptedException {
         try (DockerNetworks remote = new DockerNetworks("tcp://192.0.2.1:2375")) {
-            assertThat(remote.obstacle()).contains("its container engine may be on another machine");
+            assertThat(remote.findProblem()).contains("its container engine may be on another machine");
         }
     }
 }

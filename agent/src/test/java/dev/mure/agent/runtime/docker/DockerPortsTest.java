@@ -43,7 +43,7 @@ class DockerPortsTest {
         ExistingContainer started = runtime.start(prepared.container());
 
         assertThat(started.ports()).containsExactlyInAnyOrderElementsOf(wanted);
-        assertThat(runtime.inventory(scope)).containsExactly(started);
+        assertThat(runtime.listContainers(scope)).containsExactly(started);
         runtime.remove(prepared.container());
     }
 

@@ -94,7 +94,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
 
     private static DockerRuntime impatient() {
         return new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE, PulledImages.inMemory(),
-                new SharedPulls.Patience(Duration.ofMillis(10), Duration.ofMillis(10), Duration.ZERO));
+                new SharedPulls.RetryPolicy(Duration.ofMillis(10), Duration.ofMillis(10), Duration.ZERO));
     }
 
     @Test
@@ -116,7 +116,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(registry.image("team/wanted")).build();
         try (DockerRuntime own = new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE,
                 PulledImages.inMemory(),
-                new SharedPulls.Patience(Duration.ofMillis(10), Duration.ofMillis(200), Duration.ofHours(1)));
+                new SharedPulls.RetryPolicy(Duration.ofMillis(10), Duration.ofMillis(200), Duration.ofHours(1)));
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<ExistingContainer>> tasks = Stream.generate(() -> request(spec)).limit(3)
                     .map(request -> threads.submit(() -> own.prepare(scope, request, told::add)))
@@ -155,7 +155,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             ImagePuller puller = new ImagePuller(connection, Duration.ofMillis(300));
             assertThatExceptionOfType(ContainerRuntimeException.class)
-                    .isThrownBy(() -> puller.pull(RegistryAccess.to(
+                    .isThrownBy(() -> puller.pull(RegistryAccess.of(
                             ImageName.parse(registry.image("slow")), Optional.empty(), DockerLogins.NONE), _ -> {}))
                     .withMessageContaining("no progress for ")
                     .extracting(ContainerRuntimeException::kind)
@@ -324,7 +324,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
             ExistingContainer prepared = prepare("exit 0");
             assertThat(logConfig(engine, prepared)).containsEntry("max-size", "16777216").containsEntry("max-file",
                     "2");
-            assertThat(runtime.inventory(scope)).hasSize(i + 1);
+            assertThat(runtime.listContainers(scope)).hasSize(i + 1);
         }
     }
 
@@ -418,7 +418,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         ContainerRequest request = request(ContainerSpec.newBuilder().setImage(registry.image("team/web")).build());
         ExistingContainer prepared = runtime.prepare(scope, request);
         assertThat(prepared.imageDigest()).contains(digest);
-        assertThat(runtime.inventory(scope)).containsExactly(prepared);
+        assertThat(runtime.listContainers(scope)).containsExactly(prepared);
     }
 
     @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class EngineCapabilitiesTest {
 
-    private static final Optional<ApiVersion> NEWEST = Optional.of(ApiVersion.OURS);
+    private static final Optional<ApiVersion> NEWEST = Optional.of(ApiVersion.MAX_SUPPORTED);
 
     @Test
     void tellsWhatIsRefusedFromWhatIsPassedOver() {
@@ -36,9 +36,9 @@ class EngineCapabilitiesTest {
 
     @Test
     void noticesASwarmOfDockers() {
-        assertThat(EngineCapabilities.hasOwnSwarm(new Info())).isFalse();
-        assertThat(EngineCapabilities.hasOwnSwarm(inSwarm(LocalNodeState.INACTIVE))).isFalse();
-        assertThat(EngineCapabilities.hasOwnSwarm(inSwarm(LocalNodeState.ACTIVE))).isTrue();
+        assertThat(EngineCapabilities.isInDockerSwarm(new Info())).isFalse();
+        assertThat(EngineCapabilities.isInDockerSwarm(inSwarm(LocalNodeState.INACTIVE))).isFalse();
+        assertThat(EngineCapabilities.isInDockerSwarm(inSwarm(LocalNodeState.ACTIVE))).isTrue();
     }
 
     private static Info inSwarm(LocalNodeState state) {
@@ -49,7 +49,7 @@ class EngineCapabilitiesTest {
     @ParameterizedTest
     @CsvSource({"1.41, 4", "1.42, 3", "1.44, 1", "1.45, 0", "1.50, 0", "'', 4"})
     void refusesWhatAnOlderEngineWouldPassOver(String version, int fields) {
-        assertThat(EngineCapabilities.of(new Info(), ApiVersion.common(version)).unsupported())
+        assertThat(EngineCapabilities.of(new Info(), ApiVersion.negotiate(version)).unsupported())
                 .hasSize(fields)
                 .allMatch(field -> field.startsWith("container.mounts."));
     }

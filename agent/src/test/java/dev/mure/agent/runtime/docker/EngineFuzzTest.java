@@ -29,7 +29,7 @@ class EngineFuzzTest {
 
     @Test
     void framesOfLogs() {
-        Fuzz.refusing(IOException.class).bytes(List.of(frame(1, 5, "hello"), frame(2, 3, "é\n"), new byte[0]),
+        Fuzz.allowing(IOException.class).fuzzBytes(List.of(frame(1, 5, "hello"), frame(2, 3, "é\n"), new byte[0]),
                 bytes -> LogFrameDecoder.lines(new ByteArrayInputStream(bytes)));
     }
 
@@ -45,7 +45,7 @@ class EngineFuzzTest {
         List<String> good =
                 List.of("{\"status\":\"health_status: healthy\",\"Actor\":{\"ID\":\"abc\",\"Attributes\":{}}}",
                         "{\"Actor\":{\"ID\":[\"abc\"]}}", "{\"Actor\":{\"ID\":null}}", "[]");
-        Fuzz.refusing().texts(good, ContainerEvents::containerId);
+        Fuzz.allowing().fuzzStrings(good, ContainerEvents::containerId);
         assertThat(ContainerEvents.containerId(good.getFirst())).isEqualTo("abc");
         good.subList(1, good.size()).forEach(event -> assertThat(ContainerEvents.containerId(event)).isEmpty());
     }
@@ -55,7 +55,7 @@ class EngineFuzzTest {
         List<String> good = List.of("{\"status\":\"Pulling\"}\n{\"status\":\"Done\"}",
                 "{\"error\":\"no such image\",\"errorDetail\":{\"message\":\"x\"}}", "{\"error\":{\"message\":\"x\"}}",
                 "{\"error\":null}");
-        Fuzz.refusing(IOException.class).texts(good,
+        Fuzz.allowing(IOException.class).fuzzStrings(good,
                 text -> ImagePuller.lastError(new StringReader(text), new AtomicLong()));
     }
 
@@ -63,12 +63,12 @@ class EngineFuzzTest {
     void errors() {
         List<String> good = List.of("{\"message\":\"no such container\"}", "Status 404: {\"message\":\"x\"}",
                 "{\"message\":[]}", "{\"message\":null}", "");
-        Fuzz.refusing().texts(good, text -> EngineConnection.refused(404, text));
+        Fuzz.allowing().fuzzStrings(good, text -> EngineConnection.parseError(404, text));
     }
 
     @Test
     void imageNames() {
-        Fuzz.refusing().texts(
+        Fuzz.allowing().fuzzStrings(
                 List.of("redis:3.0.6", "host:5000/a/b@sha256:" + "0".repeat(64), "library/redis", "a:b:c@d@e"),
                 ImageName::parse);
     }

@@ -18,6 +18,6 @@ class EngineInstanceTest {
             2026-01-01T10:00:30Z, 2026-01-01T11:00:05Z, 2026-01-01T10:01:00Z, false
             """)
     void whatEndedBeforeTheEngineBeganEndedWithTheRunBefore(Instant end, Instant since, Instant now, boolean before) {
-        assertThat(new EngineInstance(since).beganAfter(end, now)).isEqualTo(before);
+        assertThat(new EngineInstance(since).startedAfter(end, now)).isEqualTo(before);
     }
 }

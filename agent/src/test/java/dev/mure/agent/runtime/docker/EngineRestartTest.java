@@ -75,7 +75,7 @@ class EngineRestartTest {
                 () -> assertThat(runtime.await(ended)).isEqualTo(new ContainerState.Exited(0, "")));
 
         try (DockerRuntime next = new DockerRuntime(DOCKER.engine().address())) {
-            assertThat(next.inventory(scope)).extracting(ExistingContainer::container, ExistingContainer::state)
+            assertThat(next.listContainers(scope)).extracting(ExistingContainer::container, ExistingContainer::state)
                     .containsExactlyInAnyOrder(org.assertj.core.api.Assertions.tuple(stopped, WITH_ENGINE),
                             org.assertj.core.api.Assertions.tuple(lost, WITH_ENGINE),
                             org.assertj.core.api.Assertions.tuple(ended, new ContainerState.Exited(0, "")));
@@ -94,7 +94,7 @@ class EngineRestartTest {
                     failure -> assertThat(failure.kind()).isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE));
         }
 
-        assertThat(eventually(() -> runtime.inventory(scope))).hasSize(2);
+        assertThat(eventually(() -> runtime.listContainers(scope))).hasSize(2);
         // Without live-restore the engine kills what still runs; how it ended is known nevertheless.
         assertThat(eventually(() -> runtime.await(running))).isInstanceOfAny(ContainerState.Exited.class,
                 ContainerState.Lost.class);

@@ -66,7 +66,7 @@ class PortReadinessProbeTest {
 
         assertThat(isAwaited(published, STARTED)).isFalse();
         assertThat(
-                new PortReadinessProbe(proc, _ -> new ExposedPort[]{ExposedPort.tcp(9001)}).isAwaited(published, STARTED))
+                new PortReadinessProbe(proc, _ -> new ExposedPort[]{ExposedPort.tcp(9001)}).isAwaitingListen(published, STARTED))
                 .as("the image exposes it too").isTrue();
     }
 
@@ -76,7 +76,7 @@ class PortReadinessProbeTest {
     }
 
     private boolean isAwaited(InspectContainerResponse container, Instant now) throws Exception {
-        return new PortReadinessProbe(proc, _ -> null).isAwaited(container, now);
+        return new PortReadinessProbe(proc, _ -> null).isAwaitingListen(container, now);
     }
 
     private void sockets(String tcp, String tcp6) throws Exception {

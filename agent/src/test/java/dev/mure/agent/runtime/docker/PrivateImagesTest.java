@@ -297,7 +297,7 @@ class PrivateImagesTest {
     }
 
     private Optional<String> lookUp(Optional<StoredLogin> login) throws Exception {
-        return runtime.lookUpImage(repository + ":1", login, LIMIT);
+        return runtime.resolveDigest(repository + ":1", login, LIMIT);
     }
 
     /** Another node may have a login of its own. */
@@ -320,7 +320,7 @@ class PrivateImagesTest {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String image = "127.0.0.1:" + silent.getLocalPort() + "/team/web:1";
             assertThatExceptionOfType(ContainerRuntimeException.class)
-                    .isThrownBy(() -> runtime.lookUpImage(image, Optional.empty(), Duration.ofMillis(200)))
+                    .isThrownBy(() -> runtime.resolveDigest(image, Optional.empty(), Duration.ofMillis(200)))
                     .withMessageContaining("the registry of " + image + ": no answer within")
                     .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE);
         }

@@ -30,9 +30,9 @@ class RemappedRootTest {
     @Test
     void itsUsersOwnTheFiles() {
         Entry file = new Entry(ByteString.copyFromUtf8("x"), Optional.of(1000), Optional.of(0), 0400);
-        assertThat(new RemappedRoot(300_000, 400_000).owning(Map.of("secrets/a", file)).get("secrets/a"))
+        assertThat(new RemappedRoot(300_000, 400_000).remapOwners(Map.of("secrets/a", file)).get("secrets/a"))
                 .returns(Optional.of(301_000), Entry::uid)
                 .returns(Optional.of(400_000), Entry::gid);
-        assertThat(RemappedRoot.OURS.owning(Map.of("secrets/a", file))).containsEntry("secrets/a", file);
+        assertThat(RemappedRoot.IDENTITY.remapOwners(Map.of("secrets/a", file))).containsEntry("secrets/a", file);
     }
 }

@@ -34,7 +34,7 @@ class HealthCheckStateTest {
             40- 50- 60- 70+ 80-,            healthy,   10
             """)
     void rule(String checks, String health, long pause) {
-        HealthCheckState progress = HealthCheckState.begun();
+        HealthCheckState progress = HealthCheckState.initial();
         long age = 0;
         for (String check : checks.isEmpty() ? new String[0] : checks.split(" ", -1)) {
             age = Long.parseLong(check.substring(0, check.length() - 1));
@@ -45,6 +45,6 @@ class HealthCheckStateTest {
             case "healthy" -> new ContainerHealth.Healthy();
             default -> new ContainerHealth.Unhealthy("at " + age);
         });
-        assertThat(progress.pause(age, CHECK)).isEqualTo(pause);
+        assertThat(progress.delayNanos(age, CHECK)).isEqualTo(pause);
     }
 }

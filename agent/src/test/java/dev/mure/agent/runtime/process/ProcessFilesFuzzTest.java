@@ -37,7 +37,7 @@ class ProcessFilesFuzzTest {
                 "{\"config\":{\"Cmd\":[\"x\"],\"WorkingDir\":\"/\",\"StopSignal\":\"SIGTERM\",\"Healthcheck\":{\"Test\":[\"CMD\",\"true\"],"
                         + "\"Interval\":1000000000,\"Retries\":3}}}",
                 "{\"Cmd\":[null]}", "{\"Healthcheck\":{\"Test\":[null,\"x\"]}}");
-        Fuzz.refusing(ContainerRuntimeException.class).texts(good, Fuzz.runs() / 4, text -> {
+        Fuzz.allowing(ContainerRuntimeException.class).fuzzStrings(good, Fuzz.runs() / 4, text -> {
             Files.write(file, text.getBytes(StandardCharsets.UTF_8));
             ImageConfig.load(images, "web:1");
         });
@@ -53,16 +53,16 @@ class ProcessFilesFuzzTest {
     /** None leads out of the directory of the images. */
     @Test
     void references() {
-        Fuzz.refusing(ContainerRuntimeException.class).texts(
+        Fuzz.allowing(ContainerRuntimeException.class).fuzzStrings(
                 List.of("web:1", "team/web:1.2-x", "docker.io/library/web", "a.b/c_d"),
                 text -> {
-                    Path directory = ImageDirectoryName.parse(text).in(images).normalize();
+                    Path directory = ImageDirectoryName.parse(text).resolveIn(images).normalize();
                     assertThat(directory).startsWithRaw(images);
                 });
     }
 
     @Test
     void identitiesOfProcesses() {
-        Fuzz.refusing().texts(List.of("123 456 c0ffee\n", "1 2 3"), ProcessIdentity::parse);
+        Fuzz.allowing().fuzzStrings(List.of("123 456 c0ffee\n", "1 2 3"), ProcessIdentity::parse);
     }
 }

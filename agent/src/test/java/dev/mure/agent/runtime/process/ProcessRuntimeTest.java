@@ -87,11 +87,11 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
                 TaskDirectory.delete(stateOfNode(old));
             }
             ContainerRuntime now = emptied ? runtime : opened(old);
-            NeighbourContainer found = now.neighbours(scope).stream()
+            NeighbourContainer found = now.listNeighbours(scope).stream()
                     .filter(container -> container.nodeId().equals(old.nodeId())).findFirst().orElseThrow();
             assertThat(found.container()).isEqualTo(left);
-            now.clear(found);
-            assertThat(now.neighbours(scope)).doesNotContain(found);
+            now.removeNeighbour(found);
+            assertThat(now.listNeighbours(scope)).doesNotContain(found);
         }
     }
 
@@ -186,7 +186,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         await().atMost(SOON).until(() -> !runtime.logs(container, 1).isEmpty());
         long command = Long.parseLong(runtime.logs(container, 1).getFirst());
 
-        Signals.toProcess("KILL", identity(container).pid());
+        Signals.sendToProcess("KILL", identity(container).pid());
 
         assertThat(runtime.await(container)).isInstanceOfSatisfying(ContainerState.Lost.class,
                 lost -> assertThat(lost.reason()).contains("shim was killed"));
@@ -233,13 +233,13 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
             runtime = opened(scope);
 
-            assertThat(runtime.inventory(scope)).extracting(ExistingContainer::container)
+            assertThat(runtime.listContainers(scope)).extracting(ExistingContainer::container)
                     .containsExactlyInAnyOrder(ended, other);
             assertThat(runtime.await(ended)).isInstanceOfAny(ContainerState.Exited.class, ContainerState.Lost.class);
         }
         runtime.stop(ended, LONG_GRACE);
         runtime.remove(ended);
-        assertThat(runtime.inventory(scope)).extracting(ExistingContainer::container).containsExactly(other);
+        assertThat(runtime.listContainers(scope)).extracting(ExistingContainer::container).containsExactly(other);
     }
 
     @Test
@@ -274,12 +274,12 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     @Test
     void longOutputIsCut() throws Exception {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
-        Files.write(output.file(), new byte[3 * (int) LogRetention.FILE_BYTES]);
+        Files.write(output.file(), new byte[3 * (int) LogRetention.MAX_FILE_BYTES]);
         Files.writeString(output.file(), "last words", StandardOpenOption.APPEND);
-        output.cut();
+        output.rotate();
         assertThat(output.file()).isEmptyFile();
         OutputLog older = new OutputLog(directory.resolve("output.log.1"));
-        assertThat(older.file()).hasSize(LogRetention.FILE_BYTES);
+        assertThat(older.file()).hasSize(LogRetention.MAX_FILE_BYTES);
         assertThat(older.tail(1)).singleElement().asString().endsWith("last words");
     }
 
@@ -372,7 +372,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         String old = Files.readString(plan).replaceAll(",\"health\":\\{[^}]*}", "").replaceAll(",\"ports\":\\[]", "");
         assertThat(old).doesNotContain("health", "ports");
         Files.writeString(plan, old);
-        assertThat(runtime.inventory(scope)).singleElement().satisfies(held -> {
+        assertThat(runtime.listContainers(scope)).singleElement().satisfies(held -> {
             assertThat(held.health()).isEqualTo(new ContainerHealth.None());
             assertThat(held.ports()).isEmpty();
         });

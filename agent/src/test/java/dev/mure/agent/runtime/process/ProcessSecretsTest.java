@@ -55,13 +55,13 @@ class ProcessSecretsTest {
             runtime.start(container, files, NetworkAttachments.NONE);
             runtime.await(container);
             assertThat(runtime.logs(container, 5)).containsExactly("found");
-            assertThat(memory.of("t1")).isDirectory();
+            assertThat(memory.directoryOf("t1")).isDirectory();
             try (Stream<Path> written = Files.walk(directory)) {
                 assertThat(written.filter(Files::isRegularFile).toList()).isNotEmpty()
                         .noneMatch(file -> holds(file, "planted-"));
             }
             runtime.remove(container);
-            assertThat(memory.of("t1")).doesNotExist();
+            assertThat(memory.directoryOf("t1")).doesNotExist();
         }
         assertThat(memory.root()).doesNotExist();
     }

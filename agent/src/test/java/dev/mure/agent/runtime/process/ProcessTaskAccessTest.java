@@ -50,7 +50,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         TaskLog log = TaskLog.open(output);
         for (int i = 0; i < 3; i++) {
             write(output, i + "\n" + i + "\nhalf");
-            log.look();
+            log.poll();
         }
         List<LogLine> before = readAll(log);
         assertThat(before).extracting(line -> line.getText().toStringUtf8())
@@ -69,13 +69,13 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         for (int i = 0; i < 1_000; i++) {
             written.add(i + "\n");
             write(output, i + "\n");
-            log.look();
+            log.poll();
         }
         List<LogLine> lines = readAll(reader);
         assertThat(texts(lines)).isEqualTo(written);
         assertThat(lines).extracting(LogLine::getAt).doesNotHaveDuplicates();
         write(output, "more\n");
-        log.look();
+        log.poll();
         assertThat(texts(readAll(reader))).containsExactly("more\n");
     }
 
@@ -93,15 +93,15 @@ class ProcessTaskAccessTest extends TaskAccessContract {
 
     @Test
     void aLogIsReadableAfterItsDiskWasFull() throws Exception {
-        assumeTrue(TmpfsDisk.isPossible(), "needs root");
+        assumeTrue(TmpfsDisk.isSupported(), "needs root");
         OutputLog output = new OutputLog(directory.resolve("output.log"));
         try (TmpfsDisk disk = TmpfsDisk.mount(directory)) {
             TaskLog log = TaskLog.open(output);
             write(output, "one\n");
             disk.fill();
-            assertThatExceptionOfType(IOException.class).isThrownBy(log::look);
+            assertThatExceptionOfType(IOException.class).isThrownBy(log::poll);
             disk.free();
-            log.look();
+            log.poll();
             assertThat(texts(readAll(log))).containsExactly("one\n");
             assertThat(readAll(TaskLog.open(output))).isEqualTo(readAll(log));
         }
@@ -113,16 +113,16 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         TaskLog log = TaskLog.open(output);
         TaskLog.Reader reader = log.new Reader();
         String line = "x".repeat(1023) + "\n";
-        int count = (int) (LogRetention.FILE_BYTES / line.length()) + 10;
+        int count = (int) (LogRetention.MAX_FILE_BYTES / line.length()) + 10;
         List<String> lines = new ArrayList<>(Collections.nCopies(count, line));
         lines.add("after\n");
         write(output, line.repeat(count));
-        log.look();
+        log.poll();
         List<String> heard = new ArrayList<>(texts(reader.next(1)));
 
-        log.cut();
+        log.rotate();
         write(output, "after\n");
-        log.look();
+        log.poll();
 
         heard.addAll(texts(readAll(reader)));
         assertThat(heard.equals(lines)).isTrue();

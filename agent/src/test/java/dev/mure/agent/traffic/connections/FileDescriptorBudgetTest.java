@@ -24,7 +24,7 @@ class FileDescriptorBudgetTest {
     void whatIsPassedOnLeavesFilesForTheAgentItself() {
         for (int limit : new int[]{1024, 65_536, Integer.MAX_VALUE}) {
             FileDescriptorBudget files = new FileDescriptorBudget(limit);
-            assertThat(2L * files.connections() + files.flows()).isBetween(limit / 2L, limit - limit / 10L);
+            assertThat(2L * files.maxConnections() + files.maxFlows()).isBetween(limit / 2L, limit - limit / 10L);
         }
     }
 
@@ -36,6 +36,6 @@ class FileDescriptorBudgetTest {
                 .mapToInt(line -> Integer.parseInt(line.substring(line.indexOf('=') + 1)))
                 .sum();
         assertThat(Files.readString(Path.of("../docs/networks.md")))
-                .contains(String.format(Locale.ROOT, "%,d connections", new FileDescriptorBudget(limit).connections()));
+                .contains(String.format(Locale.ROOT, "%,d connections", new FileDescriptorBudget(limit).maxConnections()));
     }
 }

@@ -23,13 +23,13 @@ class FlowLimiterTest {
         private final List<String> heard = new ArrayList<>();
 
         @Override
-        public void take(ByteBuf datagram) {
+        public void send(ByteBuf datagram) {
             heard.add(datagram.toString(StandardCharsets.UTF_8));
             datagram.release();
         }
 
         @Override
-        public void end() {
+        public void onPeerClosed() {
             heard.add("(end)");
         }
     }
@@ -44,12 +44,12 @@ class FlowLimiterTest {
         Heard task = new Heard();
         UdpFlow flow = new UdpFlow(channel.eventLoop(), new FlowLimiter(10, LONG), client, () -> client.heard.add("(refused)"));
         for (int i = 0; i < 20; i++) {
-            flow.say(text("q" + i));
+            flow.sendToTask(text("q" + i));
         }
-        flow.reach(task);
-        flow.say(text("last"));
-        flow.take(text("a"));
-        flow.end();
+        flow.attachTask(task);
+        flow.sendToTask(text("last"));
+        flow.send(text("a"));
+        flow.onPeerClosed();
         flow.close();
         assertThat(task.heard).containsExactly("q0", "q1", "q2", "q3", "q4", "q5", "q6", "q7", "last", "(end)");
         assertThat(client.heard).containsExactly("a", "(refused)", "(end)");
@@ -62,11 +62,11 @@ class FlowLimiterTest {
         for (int i = 0; i < 3; i++) {
             clients.add(new Heard());
             UdpFlow flow = new UdpFlow(channel.eventLoop(), flows, clients.get(i), () -> {});
-            flow.say(text("early"));
+            flow.sendToTask(text("early"));
         }
         channel.runPendingTasks();
         assertThat(clients).extracting(client -> client.heard).containsExactly(List.of("(end)"), List.of(), List.of());
-        flows.tidy();
+        flows.closeIdle();
         channel.runPendingTasks();
         assertThat(clients.get(1).heard).isEmpty();
     }
@@ -76,7 +76,7 @@ class FlowLimiterTest {
         FlowLimiter flows = new FlowLimiter(2, Duration.ZERO);
         Heard client = new Heard();
         assertThat(new UdpFlow(channel.eventLoop(), flows, client, () -> {})).isNotNull();
-        flows.tidy();
+        flows.closeIdle();
         channel.runPendingTasks();
         assertThat(client.heard).containsExactly("(end)");
     }

@@ -2,7 +2,7 @@ package dev.mure.agent.traffic.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.agent.traffic.ports.BindAddresses.Opening;
+import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.v1.PortConfig;
 import java.net.InetAddress;
 import java.util.List;
@@ -26,10 +26,10 @@ class BindAddressesTest {
         PublishedPort local = tcp("127.0.0.1", 5432);
         PublishedPort ofInterface = tcp("eth0", 8080);
         PublishedPort elsewhere = tcp("10.0.0.2", 8081);
-        assertThat(BindAddresses.wanted(Set.of(everywhere, local, ofInterface, elsewhere),
+        assertThat(BindAddresses.desiredBindings(Set.of(everywhere, local, ofInterface, elsewhere),
                 text -> MACHINE.getOrDefault(text, List.of()))).containsExactlyInAnyOrder(
-                        new Opening(everywhere, Optional.empty()), new Opening(local, Optional.of(LOCAL)),
-                        new Opening(ofInterface, Optional.of(LAN)), new Opening(ofInterface, Optional.of(LAN6)));
+                        new Binding(everywhere, Optional.empty()), new Binding(local, Optional.of(LOCAL)),
+                        new Binding(ofInterface, Optional.of(LAN)), new Binding(ofInterface, Optional.of(LAN6)));
     }
 
     /** Else answers would come from another address than was asked. */
@@ -39,11 +39,11 @@ class BindAddressesTest {
         PublishedPort names = tcp("", 53);
         PublishedPort local = new PublishedPort(PortConfig.Protocol.UDP, "127.0.0.1", 53, false);
         Function<String, List<InetAddress>> machine = text -> text.isEmpty() ? List.of(LOCAL, LAN) : List.of(LOCAL);
-        assertThat(BindAddresses.wanted(Set.of(datagrams, names, local), machine)).containsExactlyInAnyOrder(
-                new Opening(datagrams, Optional.of(LOCAL)), new Opening(datagrams, Optional.of(LAN)),
-                new Opening(names, Optional.of(LOCAL)), new Opening(names, Optional.of(LAN)),
-                new Opening(local, Optional.of(LOCAL)));
-        assertThat(new Opening(datagrams, Optional.of(LAN))).hasToString("514/udp at 10.0.0.1");
+        assertThat(BindAddresses.desiredBindings(Set.of(datagrams, names, local), machine)).containsExactlyInAnyOrder(
+                new Binding(datagrams, Optional.of(LOCAL)), new Binding(datagrams, Optional.of(LAN)),
+                new Binding(names, Optional.of(LOCAL)), new Binding(names, Optional.of(LAN)),
+                new Binding(local, Optional.of(LOCAL)));
+        assertThat(new Binding(datagrams, Optional.of(LAN))).hasToString("514/udp at 10.0.0.1");
     }
 
     private static PublishedPort tcp(String onlyAt, int number) {

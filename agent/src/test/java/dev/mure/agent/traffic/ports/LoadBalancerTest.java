@@ -3,7 +3,7 @@ package dev.mure.agent.traffic.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.routes.RouteTable;
-import dev.mure.agent.traffic.ports.LoadBalancer.Way;
+import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.PortConfig;
@@ -24,19 +24,19 @@ class LoadBalancerTest {
     @Test
     void routesAreTakenWhenNobodyIsOnTheWayToATaskThatLeft() {
         assertThat(follow("a", "b")).isDone();
-        Way.To first = to("a");
-        Way.To second = to("a");
-        Way.To staying = to("b");
+        Selection.Target first = to("a");
+        Selection.Target second = to("a");
+        Selection.Target staying = to("b");
 
         CompletableFuture<Void> taken = follow("b", "c");
         CompletableFuture<Void> next = follow("b", "c", "d");
         assertThat(taken).isNotDone();
-        signpost.arrived(first);
+        signpost.onConnected(first);
         assertThat(taken).isNotDone();
-        signpost.failed(second);
+        signpost.onFailed(second);
         assertThat(taken).isDone();
         assertThat(next).isDone();
-        signpost.arrived(staying);
+        signpost.onConnected(staying);
     }
 
     /** Under load somebody is always on the way to it. */
@@ -53,27 +53,27 @@ class LoadBalancerTest {
     @Test
     void aFailureIsNewsOnce() {
         assertThat(follow("a")).isDone();
-        assertThat(signpost.failed(to("a"))).isTrue();
-        assertThat(signpost.failed(to("a"))).isFalse();
+        assertThat(signpost.onFailed(to("a"))).isTrue();
+        assertThat(signpost.onFailed(to("a"))).isFalse();
     }
 
     @Test
     void whereNobodyServesItDependsOnWhatIsExpected() {
-        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
         assertThat(follow()).isDone();
-        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Later());
-        assertThat(signpost.follow(table(Route.newBuilder()))).isDone();
-        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Wait());
+        assertThat(signpost.applyRoutes(table(Route.newBuilder()))).isDone();
+        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
     }
 
     /** An agent of an older build has no door. */
     @Test
     void tasksOfOtherNodesNeedADoor() {
-        assertThat(signpost.follow(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
-        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
-        assertThat(signpost.follow(table(Route.newBuilder()
+        assertThat(signpost.applyRoutes(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
+        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(signpost.applyRoutes(table(Route.newBuilder()
                 .addTargets(target("a").setNodeId("there").setTrafficAddress("there:7372"))))).isDone();
-        assertThat(signpost.next(PORT, Set.of())).isInstanceOf(Way.To.class);
+        assertThat(signpost.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
     }
 
     /** An agent of level 4 takes connections only. */
@@ -83,51 +83,51 @@ class LoadBalancerTest {
         RouteTarget.Builder older = target("a").setNodeId("there").setTrafficAddress("there:7373");
         Route.Builder route = Route.newBuilder().addPorts(IngressPort.newBuilder()
                 .setProtocol(PortConfig.Protocol.UDP).setPublishedPort(53).setTargetPort(53));
-        assertThat(signpost.follow(table(route.clone().addTargets(older)))).isDone();
-        assertThat(signpost.next(dns, Set.of())).isEqualTo(new Way.Nowhere());
-        assertThat(signpost.next(PORT, Set.of())).isInstanceOf(Way.To.class);
-        assertThat(signpost.follow(table(route.clone().addTargets(older.setDatagrams(true))))).isDone();
-        Way.To way = (Way.To) signpost.next(dns, Set.of());
-        assertThat(signpost.leads(dns, way)).isTrue();
-        assertThat(signpost.follow(table(route.clone().addTargets(target("b"))))).isNotDone();
-        assertThat(signpost.leads(dns, way)).isFalse();
+        assertThat(signpost.applyRoutes(table(route.clone().addTargets(older)))).isDone();
+        assertThat(signpost.select(dns, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(signpost.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
+        assertThat(signpost.applyRoutes(table(route.clone().addTargets(older.setDatagrams(true))))).isDone();
+        Selection.Target way = (Selection.Target) signpost.select(dns, Set.of());
+        assertThat(signpost.isStillValid(dns, way)).isTrue();
+        assertThat(signpost.applyRoutes(table(route.clone().addTargets(target("b"))))).isNotDone();
+        assertThat(signpost.isStillValid(dns, way)).isFalse();
     }
 
     @Test
     void datagramsThatWaitKeepNoConnectionOut() {
         PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);
         for (int i = 0; i < 5_000; i++) {
-            assertThat(signpost.beginToWait(dns)).isTrue();
+            assertThat(signpost.tryStartWaiting(dns)).isTrue();
         }
-        assertThat(signpost.beginToWait(dns)).isFalse();
-        assertThat(signpost.beginToWait(PORT)).isTrue();
-        signpost.endToWait(dns);
-        assertThat(signpost.beginToWait(dns)).isTrue();
+        assertThat(signpost.tryStartWaiting(dns)).isFalse();
+        assertThat(signpost.tryStartWaiting(PORT)).isTrue();
+        signpost.stopWaiting(dns);
+        assertThat(signpost.tryStartWaiting(dns)).isTrue();
     }
 
     @Test
     void nobodyWaitsWhereOnlyOtherNodesServe() {
-        assertThat(signpost.follow(table(Route.newBuilder().setTasksExpected(true)
+        assertThat(signpost.applyRoutes(table(Route.newBuilder().setTasksExpected(true)
                 .addTargets(target("a").setNodeId("there"))))).isDone();
-        assertThat(signpost.next(PORT, Set.of())).isEqualTo(new Way.Nowhere());
+        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
         assertThat(follow("a")).isDone();
-        assertThat(signpost.next(PORT, Set.of("a"))).isEqualTo(new Way.Later());
+        assertThat(signpost.select(PORT, Set.of("a"))).isEqualTo(new Selection.Wait());
     }
 
-    private Way.To to(String taskId) {
+    private Selection.Target to(String taskId) {
         while (true) {
-            Way.To way = (Way.To) signpost.next(PORT, Set.of());
+            Selection.Target way = (Selection.Target) signpost.select(PORT, Set.of());
             if (way.target().getTaskId().equals(taskId)) {
                 return way;
             }
-            signpost.arrived(way);
+            signpost.onConnected(way);
         }
     }
 
     private CompletableFuture<Void> follow(String... taskIds) {
         Route.Builder route = Route.newBuilder().setTasksExpected(true);
         Arrays.stream(taskIds).map(LoadBalancerTest::target).forEach(route::addTargets);
-        return signpost.follow(table(route));
+        return signpost.applyRoutes(table(route));
     }
 
     private static RouteTarget.Builder target(String taskId) {

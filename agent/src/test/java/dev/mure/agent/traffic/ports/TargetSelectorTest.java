@@ -24,7 +24,7 @@ class TargetSelectorTest {
             -   | 3 | -   | -
             """)
     void theyTakeTurns(String targets, int turn, String tried, String chosen) {
-        assertThat(TargetSelector.next(
+        assertThat(TargetSelector.select(
                 Arrays.stream(text(targets).split("", 0)).filter(id -> !id.isEmpty())
                         .map(id -> RouteTarget.newBuilder().setTaskId(id).build()).toList(),
                 turn, target -> !text(tried).contains(target.getTaskId()),

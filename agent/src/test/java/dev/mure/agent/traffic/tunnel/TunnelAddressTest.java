@@ -26,8 +26,8 @@ class TunnelAddressTest {
         TunnelAddress found = TunnelAddress.of(new TunnelOptions(Optional.ofNullable(host), Optional.ofNullable(port),
                 Optional.ofNullable(listen).flatMap(NodeAddress::parse)), own, "127.0.0.1"::equals);
         assertThat(new NodeAddress(found.host(), found.port())).hasToString(place);
-        assertThat(found.movable()).isEqualTo(movable);
-        assertThat(found.address(movable ? 40_000 : found.port())).isEqualTo(told);
+        assertThat(found.allowsOtherPort()).isEqualTo(movable);
+        assertThat(found.advertisedAddress(movable ? 40_000 : found.port())).isEqualTo(told);
     }
 
     @ParameterizedTest

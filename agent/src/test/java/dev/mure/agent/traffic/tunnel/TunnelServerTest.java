@@ -93,7 +93,7 @@ class TunnelServerTest {
 
     @Test
     void aRemovedNodeIsNotLetIn() {
-        node.routes.take(Routes.newBuilder().addRemovedNodeIds("other").build());
+        node.routes.accept(Routes.newBuilder().addRemovedNodeIds("other").build());
         assertThat(refusal(cluster.tls("other"), task, 80)).isEqualTo("node other was removed from the cluster");
         assertThat(connect(cluster.tls("third"), task, 80)).succeedsWithin(Duration.ofSeconds(10));
     }
@@ -109,7 +109,7 @@ class TunnelServerTest {
     void nobodyIsLetInWithoutACertificate() throws Exception {
         SSLContext context = SSLContext.getInstance(NodeTls.PROTOCOL);
         context.init(null,
-                new TrustManager[]{cluster.tls("x").accepting(Set.of(NodeRole.values()))},
+                new TrustManager[]{cluster.tls("x").trustManager(Set.of(NodeRole.values()))},
                 new SecureRandom());
         NodeAddress address = NodeAddress.parse(task.getTrafficAddress()).orElseThrow();
         try (SSLSocket socket =
@@ -139,8 +139,8 @@ class TunnelServerTest {
         try (IngressProxy traffic = new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
                 Optional.empty()), List::of, TransparentReturnPath.NONE)) {
             traffic.start();
-            assertThat(traffic.address()).startsWith("[::1]:");
-            RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(traffic.address()).build();
+            assertThat(traffic.tunnelAddress()).startsWith("[::1]:");
+            RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(traffic.tunnelAddress()).build();
             assertThat(connect(cluster.tls("other"), target, 80)).succeedsWithin(Duration.ofSeconds(10));
         }
     }
@@ -154,7 +154,7 @@ class TunnelServerTest {
         loop.submit(() -> {
             var _ = first.writeAndFlush(HalfClose.END); // As a relay does; the task ends then, too.
             first.config().setAutoRead(false);
-            TunnelDialer.giveBack(first);
+            TunnelDialer.release(first);
         }).get();
         await().untilAsserted(() -> assertThat(connect(agents, task, 80).get()).isSameAs(first));
     }
@@ -164,8 +164,8 @@ class TunnelServerTest {
         CompletableFuture<Void> end = new CompletableFuture<>();
         node.search = () -> Thread.ofVirtual().start(() -> {
             try {
-                node.traffic.finish(Duration.ofSeconds(50));
-                node.traffic.awaitEnd(Duration.ofSeconds(50));
+                node.traffic.stopAccepting(Duration.ofSeconds(50));
+                node.traffic.awaitDrained(Duration.ofSeconds(50));
                 end.complete(null);
             } catch (InterruptedException e) {
                 end.completeExceptionally(e);
@@ -186,9 +186,9 @@ class TunnelServerTest {
         loop.submit(() -> {
             var _ = idle.writeAndFlush(HalfClose.END);
             idle.config().setAutoRead(false);
-            TunnelDialer.giveBack(idle);
+            TunnelDialer.release(idle);
         }).get();
-        node.traffic.finish(Duration.ofSeconds(10));
+        node.traffic.stopAccepting(Duration.ofSeconds(10));
         assertThat(idle.closeFuture().await(10, TimeUnit.SECONDS)).isTrue();
         assertThat(used.isActive()).isTrue();
     }
@@ -198,11 +198,11 @@ class TunnelServerTest {
         IdleTracker<EmbeddedChannel> silent = new IdleTracker<>(2);
         EmbeddedChannel first = new EmbeddedChannel();
         EmbeddedChannel second = new EmbeddedChannel();
-        assertThat(silent.add(first)).isEmpty();
-        assertThat(silent.add(second)).isEmpty();
-        assertThat(silent.add(new EmbeddedChannel())).contains(first);
+        assertThat(silent.touch(first)).isEmpty();
+        assertThat(silent.touch(second)).isEmpty();
+        assertThat(silent.touch(new EmbeddedChannel())).contains(first);
         silent.remove(second);
-        assertThat(silent.add(first)).isEmpty();
+        assertThat(silent.touch(first)).isEmpty();
     }
 
     private String refusal(NodeTls tls, RouteTarget target, int port) {

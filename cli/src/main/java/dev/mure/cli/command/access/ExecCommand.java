@@ -10,7 +10,7 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Terminal;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.ExecRequest;
 import dev.mure.v1.StartExec;
 import dev.mure.v1.TaskCommand;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure exec}: runs a command in a running task on any node. */
 public final class ExecCommand implements Command {
-    private static final int PART_BYTES = 1 << 14;
+    private static final int CHUNK_BYTES = 1 << 14;
 
     @Override
     public CommandSpec spec() {
@@ -45,9 +45,9 @@ public final class ExecCommand implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> arguments = flags.someArguments("SERVICE|TASK");
+        List<String> arguments = flags.requireArguments("SERVICE|TASK");
         if (arguments.size() < 2) {
-            throw new UsageErrors("missing argument: COMMAND");
+            throw new CliUsageException("missing argument: COMMAND");
         }
         TaskCommand.Builder command = TaskCommand.newBuilder()
                 .addAllCommand(arguments.subList(1, arguments.size()))
@@ -63,30 +63,30 @@ public final class ExecCommand implements Command {
             }
         }
         Terminal terminal = flags.isSet("--tty") && flags.isSet("--interactive")
-                ? Terminal.takeOver().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
+                ? Terminal.enterRawMode().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                         "the input device is not a terminal: leave out --tty"))
                 : null;
         try (InterruptHooks.Registration _ =
-                invocation.environment().interrupts().before(() -> Terminal.giveBack(terminal))) {
+                invocation.environment().interrupts().register(() -> Terminal.restore(terminal))) {
             if (flags.isSet("--tty")) {
-                command.setTerminal(terminal == null ? Terminal.sizeOfScreen() : terminal.size());
+                command.setTerminal(terminal == null ? Terminal.screenSize() : terminal.size());
             }
             return run(invocation, ExecRequest.newBuilder()
                     .setStart(StartExec.newBuilder().setTarget(arguments.getFirst()).setCommand(command))
                     .build());
         } finally {
-            Terminal.giveBack(terminal);
+            Terminal.restore(terminal);
         }
     }
 
-    private static ExitCode run(Invocation invocation, ExecRequest first) {
-        try (DuplexStream<TaskOutput> stream = invocation.client().streams().exec(first)) {
-            if (first.getStart().getCommand().getInput()) {
-                Thread input = new Thread(() -> passInput(invocation.in(), stream), "mure-input");
+    private static ExitCode run(Invocation invocation, ExecRequest startRequest) {
+        try (DuplexStream<TaskOutput> stream = invocation.client().streams().exec(startRequest)) {
+            if (startRequest.getStart().getCommand().getInput()) {
+                Thread input = new Thread(() -> forwardInput(invocation.in(), stream), "mure-input");
                 input.setDaemon(true);
                 input.start();
             }
-            if (first.getStart().getCommand().hasTerminal()) {
+            if (startRequest.getStart().getCommand().hasTerminal()) {
                 Terminal.onResize(size -> send(stream, TaskInput.newBuilder().setSize(size).build()));
             }
             for (TaskOutput output = stream.next(); output != null; output = stream.next()) {
@@ -94,7 +94,7 @@ public final class ExecCommand implements Command {
                     case DATA -> print(invocation.out(), output.getData());
                     case ERROR_DATA -> print(invocation.err(), output.getErrorData());
                     case EXIT_CODE -> {
-                        return ExitCode.ofProgram(output.getExitCode());
+                        return ExitCode.ofProcess(output.getExitCode());
                     }
                     default -> {
                         // Ignore output kinds from a newer manager.
@@ -113,11 +113,11 @@ public final class ExecCommand implements Command {
         out.flush();
     }
 
-    private static void passInput(InputStream in, DuplexStream<TaskOutput> stream) {
-        byte[] part = new byte[PART_BYTES];
+    private static void forwardInput(InputStream in, DuplexStream<TaskOutput> stream) {
+        byte[] chunk = new byte[CHUNK_BYTES];
         try {
-            for (int count = in.read(part); count >= 0; count = in.read(part)) {
-                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build());
+            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build());
             }
         } catch (IOException e) {
             // Treat a read error as the end of the input.

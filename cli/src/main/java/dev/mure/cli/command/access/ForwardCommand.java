@@ -9,7 +9,7 @@ import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.DuplexStream;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.ForwardRequest;
 import dev.mure.v1.StartForward;
 import dev.mure.v1.TaskInput;
@@ -26,7 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure forward}: forwards a local port to a port of a task. */
 public final class ForwardCommand implements Command {
     private static final int MAX_PORT = 65_535;
-    private static final int PART_BYTES = 1 << 15;
+    private static final int CHUNK_BYTES = 1 << 15;
 
     @Override
     public CommandSpec spec() {
@@ -39,47 +39,47 @@ public final class ForwardCommand implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> arguments = invocation.flags().someArguments("SERVICE|TASK");
+        List<String> arguments = invocation.flags().requireArguments("SERVICE|TASK");
         if (arguments.size() != 2) {
-            throw new UsageErrors(arguments.size() < 2
+            throw new CliUsageException(arguments.size() < 2
                     ? "missing argument: [LOCAL:]PORT"
                     : "unexpected argument \"" + arguments.get(2) + "\"");
         }
         String ports = arguments.get(1);
         int colon = ports.lastIndexOf(':');
-        int port = port(ports.substring(colon + 1), 1);
-        int local = colon < 0 ? port : port(ports.substring(0, colon), 0);
-        ForwardRequest first = ForwardRequest.newBuilder()
+        int port = parsePort(ports.substring(colon + 1), 1);
+        int localPort = colon < 0 ? port : parsePort(ports.substring(0, colon), 0);
+        ForwardRequest startRequest = ForwardRequest.newBuilder()
                 .setStart(StartForward.newBuilder().setTarget(arguments.getFirst()).setPort(port))
                 .build();
         // Connect once up front; otherwise a wrong name or port would surface only when a client connects.
-        connect(invocation.client(), first).close();
+        connect(invocation.client(), startRequest).close();
         try (ServerSocket server = new ServerSocket()) {
-            server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), local));
+            server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), localPort));
             invocation.out().append("Forwarding from 127.0.0.1:").append(Integer.toString(server.getLocalPort()))
                     .append(" to port ").append(Integer.toString(port)).append(" of ").append(arguments.getFirst())
                     .append('\n').flush();
             while (true) {
                 Socket socket = server.accept();
-                Thread.ofVirtual().name("mure-forward").start(() -> serve(invocation, first, socket));
+                Thread.ofVirtual().name("mure-forward").start(() -> serve(invocation, startRequest, socket));
             }
         } catch (IOException e) {
-            throw new CommandException(ExitCode.FAILURE, "can't listen on 127.0.0.1:" + local + " (" + e.getMessage()
-                    + "): choose another one, " + (local + 1) % MAX_PORT + ":" + port + " for example");
+            throw new CommandException(ExitCode.FAILURE, "can't listen on 127.0.0.1:" + localPort + " (" + e.getMessage()
+                    + "): choose another one, " + (localPort + 1) % MAX_PORT + ":" + port + " for example");
         }
     }
 
-    private static int port(String text, int least) {
+    private static int parsePort(String text, int min) {
         int port = Flags.count("PORT", text, MAX_PORT);
-        if (port < least) {
+        if (port < min) {
             throw Flags.invalid("PORT", text, "a number from 1 to " + MAX_PORT);
         }
         return port;
     }
 
     /** Blocks until the first response, which arrives once the task has accepted the connection. */
-    private static DuplexStream<TaskOutput> connect(ControlClient client, ForwardRequest first) {
-        DuplexStream<TaskOutput> stream = client.streams().forward(first);
+    private static DuplexStream<TaskOutput> connect(ControlClient client, ForwardRequest startRequest) {
+        DuplexStream<TaskOutput> stream = client.streams().forward(startRequest);
         try {
             if (stream.next() != null) {
                 return stream;
@@ -94,9 +94,9 @@ public final class ForwardCommand implements Command {
         }
     }
 
-    private static void serve(Invocation invocation, ForwardRequest first, Socket socket) {
-        try (socket; DuplexStream<TaskOutput> stream = connect(invocation.client(), first)) {
-            Thread input = Thread.ofVirtual().name("mure-forward-input").start(() -> passInput(socket, stream));
+    private static void serve(Invocation invocation, ForwardRequest startRequest, Socket socket) {
+        try (socket; DuplexStream<TaskOutput> stream = connect(invocation.client(), startRequest)) {
+            Thread input = Thread.ofVirtual().name("mure-forward-input").start(() -> forwardInput(socket, stream));
             for (TaskOutput output = stream.next(); output != null; output = stream.next()) {
                 if (output.getEnd()) {
                     socket.shutdownOutput();
@@ -114,12 +114,12 @@ public final class ForwardCommand implements Command {
         }
     }
 
-    private static void passInput(Socket socket, DuplexStream<TaskOutput> stream) {
-        byte[] part = new byte[PART_BYTES];
+    private static void forwardInput(Socket socket, DuplexStream<TaskOutput> stream) {
+        byte[] chunk = new byte[CHUNK_BYTES];
         try {
             InputStream in = socket.getInputStream();
-            for (int count = in.read(part); count >= 0; count = in.read(part)) {
-                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(part, 0, count)).build());
+            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+                send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build());
             }
             send(stream, TaskInput.newBuilder().setEnd(true).build());
             stream.end();

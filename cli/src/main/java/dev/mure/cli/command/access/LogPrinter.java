@@ -14,18 +14,18 @@ import java.util.Map;
 
 /** Prints task logs as Docker does, with each line prefixed by the name of its task. */
 final class LogPrinter {
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIMESTAMP_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'").withZone(ZoneOffset.UTC);
-    private static final int SHORT_ID = 12;
+    private static final int SHORT_ID_LENGTH = 12;
 
     private final CliEnvironment environment;
     private final Style style;
     private final Map<String, String> prefixes = new HashMap<>();
     /** The id of the task whose last line is unterminated, for stdout (false) and stderr (true). */
-    private final Map<Boolean, String> open = new HashMap<>();
+    private final Map<Boolean, String> unterminated = new HashMap<>();
 
     /** The output options from the flags. */
-    record Style(boolean raw, boolean timestamps, boolean details, boolean taskIds, boolean wholeIds, boolean names) {}
+    record Style(boolean raw, boolean timestamps, boolean details, boolean taskIds, boolean fullIds, boolean names) {}
 
     LogPrinter(CliEnvironment environment, Style style) {
         this.environment = environment;
@@ -33,14 +33,14 @@ final class LogPrinter {
     }
 
     /** Registers a task before its lines are printed. */
-    void know(LogSource source) {
+    void addSource(LogSource source) {
         prefixes.put(source.getTaskId(), style.raw ? "" : prefix(source));
     }
 
     private String prefix(LogSource source) {
         String id = source.getTaskId();
         return (style.names ? source.getServiceName() : source.getServiceId()) + '.' + source.getSlot()
-                + (style.taskIds ? '.' + (style.wholeIds ? id : id.substring(0, Math.min(SHORT_ID, id.length()))) : "")
+                + (style.taskIds ? '.' + (style.fullIds ? id : id.substring(0, Math.min(SHORT_ID_LENGTH, id.length()))) : "")
                 + '@' + (style.names ? source.getNodeName() : source.getNodeId())
                 + " ".repeat(Math.max(0, digits(source.getSlots()) - digits(source.getSlot()))) + "    | ";
     }
@@ -51,12 +51,12 @@ final class LogPrinter {
 
     void print(String taskId, LogLine line) {
         PrintStream out = output(line.getErrorOutput());
-        if (!taskId.equals(open.get(line.getErrorOutput()))) {
+        if (!taskId.equals(unterminated.get(line.getErrorOutput()))) {
             endLine(line.getErrorOutput());
             endLine();
             StringBuilder start = new StringBuilder();
             if (style.timestamps) {
-                start.append(TIME.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())))
+                start.append(TIMESTAMP_FORMAT.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())))
                         .append(' ');
             }
             start.append(prefixes.getOrDefault(taskId, ""));
@@ -68,9 +68,9 @@ final class LogPrinter {
         ByteString text = line.getText();
         out.write(text.toByteArray(), 0, text.size());
         if (!text.isEmpty() && text.byteAt(text.size() - 1) == '\n') {
-            open.remove(line.getErrorOutput());
+            unterminated.remove(line.getErrorOutput());
         } else {
-            open.put(line.getErrorOutput(), taskId);
+            unterminated.put(line.getErrorOutput(), taskId);
         }
     }
 
@@ -82,14 +82,14 @@ final class LogPrinter {
         }
     }
 
-    private void endLine(boolean error) {
-        if (open.remove(error) != null) {
-            output(error).append('\n');
+    private void endLine(boolean isStderr) {
+        if (unterminated.remove(isStderr) != null) {
+            output(isStderr).append('\n');
         }
     }
 
-    private PrintStream output(boolean error) {
-        return error ? environment.err() : environment.out();
+    private PrintStream output(boolean isStderr) {
+        return isStderr ? environment.err() : environment.out();
     }
 
     private static String details(LogLine line) {

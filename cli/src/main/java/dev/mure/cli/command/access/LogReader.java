@@ -30,27 +30,27 @@ final class LogReader {
     }
 
     /** Delivers every response to the consumer until the stream ends. */
-    void read(Consumer<ReadLogsResponse> taker) {
-        new ResumedStream(client, time).read(tries -> client.streams().readLogs(next(), tries), answer -> {
-            taker.accept(answer);
-            note(answer);
+    void read(Consumer<ReadLogsResponse> consumer) {
+        new ResumedStream(client, time).read(tries -> client.streams().readLogs(nextRequest(), tries), response -> {
+            consumer.accept(response);
+            recordPosition(response);
         });
     }
 
-    private ReadLogsRequest next() {
-        ReadLogsRequest.Builder next = request.toBuilder();
-        received.forEach((task, position) -> next
+    private ReadLogsRequest nextRequest() {
+        ReadLogsRequest.Builder resumed = request.toBuilder();
+        received.forEach((task, position) -> resumed
                 .addReceived(ReadLog.newBuilder().setTaskId(task).setPosition(position)));
-        return next.build();
+        return resumed.build();
     }
 
-    private void note(ReadLogsResponse answer) {
-        LogLines lines = answer.getLog().getLog();
+    private void recordPosition(ReadLogsResponse response) {
+        LogLines lines = response.getLog().getLog();
         if (lines.hasCaughtUp()) {
-            received.put(answer.getLog().getTaskId(), lines.getCaughtUp());
+            received.put(response.getLog().getTaskId(), lines.getCaughtUp());
         } else if (lines.getLinesCount() > 0) {
             LogLine last = lines.getLines(lines.getLinesCount() - 1);
-            received.put(answer.getLog().getTaskId(),
+            received.put(response.getLog().getTaskId(),
                     LogPosition.newBuilder().setAt(last.getAt()).setNumber(last.getNumber()).build());
         }
     }

@@ -13,14 +13,14 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure service logs} and {@code mure stack logs}: prints the output of tasks on all nodes. */
 public final class ServiceLogs implements Command {
-    private static final String MORE =
+    private static final String HELP_DETAILS =
             "Lines of all nodes come in the order of time. A node that can't be reached is named, and the others go on."
                     + " Lines that tasks wrote to their standard error go to that of this command.";
 
-    private final boolean ofStack;
+    private final boolean forStack;
 
-    private ServiceLogs(boolean ofStack) {
-        this.ofStack = ofStack;
+    private ServiceLogs(boolean forStack) {
+        this.forStack = forStack;
     }
 
     /** Creates the command for one service or one of its tasks. */
@@ -33,17 +33,17 @@ public final class ServiceLogs implements Command {
         return new ServiceLogs(true);
     }
 
-    private FlagSpecs begin() {
-        return ofStack
-                ? FlagSpecs.command("[OPTIONS] STACK", "Print what the services of a stack wrote.", "", MORE)
+    private FlagSpecs baseSpec() {
+        return forStack
+                ? FlagSpecs.command("[OPTIONS] STACK", "Print what the services of a stack wrote.", "", HELP_DETAILS)
                 : FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Print what the tasks of a service, or one task, wrote.",
                         "",
-                        MORE);
+                        HELP_DETAILS);
     }
 
     @Override
     public CommandSpec spec() {
-        return begin().flag("-f", "--follow", "Go on with what they write.")
+        return baseSpec().flag("-f", "--follow", "Go on with what they write.")
                 .value("-n", "--tail", "NUMBER", "Only so many of the last lines of each task. Default: all.")
                 .value("--since", "TIME", "Nothing older: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
                         + " minutes ago.")
@@ -61,7 +61,7 @@ public final class ServiceLogs implements Command {
         Flags flags = invocation.flags();
         ReadLogsRequest.Builder request =
                 ReadLogsRequest.newBuilder().setRange(range(flags, invocation.environment().time().now()));
-        if (ofStack) {
+        if (forStack) {
             request.setStack(flags.onlyArgument("STACK"));
         } else {
             request.setTarget(flags.onlyArgument("SERVICE|TASK"));
@@ -70,7 +70,7 @@ public final class ServiceLogs implements Command {
                 new LogPrinter.Style(flags.isSet("--raw"), flags.isSet("--timestamps"), flags.isSet("--details"),
                         !flags.isSet("--no-task-ids"), flags.isSet("--no-trunc"), !flags.isSet("--no-resolve")));
         new LogReader(invocation.client(), invocation.environment().time(), request.build())
-                .read(answer -> print(answer, printer, invocation));
+                .read(response -> print(response, printer, invocation));
         printer.endLine();
         return ExitCode.OK;
     }
@@ -88,18 +88,18 @@ public final class ServiceLogs implements Command {
         return range.build();
     }
 
-    private static void print(ReadLogsResponse answer, LogPrinter printer, Invocation invocation) {
-        switch (answer.getKindCase()) {
-            case SOURCE -> printer.know(answer.getSource());
+    private static void print(ReadLogsResponse response, LogPrinter printer, Invocation invocation) {
+        switch (response.getKindCase()) {
+            case SOURCE -> printer.addSource(response.getSource());
             case LOG -> {
-                answer.getLog().getLog().getLinesList()
-                        .forEach(line -> printer.print(answer.getLog().getTaskId(), line));
+                response.getLog().getLog().getLinesList()
+                        .forEach(line -> printer.print(response.getLog().getTaskId(), line));
                 printer.flush();
             }
             case TROUBLE -> {
                 printer.endLine();
                 printer.flush();
-                invocation.err().append("mure: ").append(answer.getTrouble()).append('\n').flush();
+                invocation.err().append("mure: ").append(response.getTrouble()).append('\n').flush();
             }
             case KIND_NOT_SET -> {
                 // Ignore response kinds from a newer manager.

@@ -37,7 +37,7 @@ public final class CompletionCommand implements Command {
         switch (shell) {
             case "bash" -> invocation.out().append(AutoComplete.bash("mure", commands));
             case "fish" -> invocation.out().append(FishScript.of("mure", commands));
-            case "man" -> invocation.out().append(ManPage.ofAll(commands));
+            case "man" -> invocation.out().append(ManPage.mainPage(commands));
             case "zsh" -> invocation.out().append(ZshScript.of("mure", commands));
             default -> throw Flags.invalid("the shell", shell, "bash, zsh, fish or man");
         }

@@ -18,38 +18,38 @@ final class FishScript {
     }
 
     static String of(String program, CommandLine root) {
-        FishScript all = new FishScript(program);
-        all.script.append("complete -c ").append(program).append(" -f\n");
-        all.add(root, List.of());
-        return all.script.toString();
+        FishScript generator = new FishScript(program);
+        generator.script.append("complete -c ").append(program).append(" -f\n");
+        generator.add(root, List.of());
+        return generator.script.toString();
     }
 
     /**
      * @param path the command names that lead to this command
      */
     private void add(CommandLine command, List<String> path) {
-        List<String> next = List.copyOf(command.getSubcommands().keySet());
-        String here = condition(path, next);
-        command.getSubcommands().forEach((name, child) -> line(here, "-a " + name,
+        List<String> subcommands = List.copyOf(command.getSubcommands().keySet());
+        String guard = condition(path, subcommands);
+        command.getSubcommands().forEach((name, child) -> appendLine(guard, "-a " + name,
                 child.getCommandSpec().usageMessage().description()[0]));
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!option.hidden()) {
-                line(here, names(option) + (option.arity().max() > 0 && option.type() != boolean.class ? " -r" : ""),
+                appendLine(guard, names(option) + (option.arity().max() > 0 && option.type() != boolean.class ? " -r" : ""),
                         String.join(" ", option.description()));
             }
         }
         command.getSubcommands().forEach((name, child) -> {
-            List<String> longer = new ArrayList<>(path);
-            longer.add(name);
-            add(child, longer);
+            List<String> childPath = new ArrayList<>(path);
+            childPath.add(name);
+            add(child, childPath);
         });
     }
 
-    private static String condition(List<String> path, List<String> next) {
+    private static String condition(List<String> path, List<String> subcommands) {
         List<String> parts = new ArrayList<>();
-        path.forEach(word -> parts.add("__fish_seen_subcommand_from " + word));
-        if (!next.isEmpty()) {
-            parts.add("not __fish_seen_subcommand_from " + String.join(" ", next));
+        path.forEach(name -> parts.add("__fish_seen_subcommand_from " + name));
+        if (!subcommands.isEmpty()) {
+            parts.add("not __fish_seen_subcommand_from " + String.join(" ", subcommands));
         }
         return String.join("; and ", parts);
     }
@@ -62,12 +62,12 @@ final class FishScript {
         return String.join(" ", flags);
     }
 
-    private void line(String condition, String what, String description) {
+    private void appendLine(String condition, String completion, String description) {
         script.append("complete -c ").append(program);
         if (!condition.isEmpty()) {
             script.append(" -n '").append(condition).append('\'');
         }
-        script.append(' ').append(what);
+        script.append(' ').append(completion);
         if (!description.isEmpty()) {
             script.append(" -d '").append(firstSentence(description).replace("\\", "\\\\").replace("'", "\\'"))
                     .append('\'');

@@ -19,13 +19,13 @@ final class ZshScript {
     private ZshScript() {}
 
     static String of(String program, CommandLine root) {
-        ZshScript all = new ZshScript();
+        ZshScript generator = new ZshScript();
         String function = "_" + program;
-        all.script.append("#compdef ").append(program).append('\n');
-        all.add(function, root);
+        generator.script.append("#compdef ").append(program).append('\n');
+        generator.add(function, root);
         // When autoloaded from $fpath, the whole file is called as the completion function and must complete
         // immediately.
-        all.script.append("""
+        generator.script.append("""
                 if [[ $funcstack[1] == %1$s ]]; then
                   %1$s "$@"
                 else
@@ -33,33 +33,33 @@ final class ZshScript {
                   compdef %1$s %2$s
                 fi
                 """.formatted(function, program));
-        return all.script.toString();
+        return generator.script.toString();
     }
 
     private void add(String function, CommandLine command) {
         Map<CommandLine, String> names = new LinkedHashMap<>();
-        command.getSubcommands().forEach((name, child) -> names.merge(child, name, (one, other) -> one + "|" + other));
+        command.getSubcommands().forEach((name, child) -> names.merge(child, name, (first, second) -> first + "|" + second));
         script.append(function).append("() {\n");
         if (names.isEmpty()) {
             String synopsis = String.join(" ", command.getCommandSpec().usageMessage().customSynopsis());
-            arguments(command.getCommandSpec(), synopsis.contains("FILE") ? List.of("'*:FILE:_files'") : List.of());
+            appendArguments(command.getCommandSpec(), synopsis.contains("FILE") ? List.of("'*:FILE:_files'") : List.of());
         } else {
             script.append("  local curcontext=$curcontext ret=1\n  local -a state line commands\n");
-            arguments(command.getCommandSpec(), List.of("'(-)1: :->command'", "'(-)*:: :->rest' && ret=0"));
+            appendArguments(command.getCommandSpec(), List.of("'(-)1: :->command'", "'(-)*:: :->rest' && ret=0"));
             script.append("  case $state in\n    command)\n      commands=(\n");
             names.forEach((child, name) -> script.append("        ")
-                    .append(quoted(name.replaceFirst("\\|.*", "") + ":" + description(child))).append('\n'));
+                    .append(quote(name.replaceFirst("\\|.*", "") + ":" + description(child))).append('\n'));
             script.append(
                     "      )\n      _describe command commands && ret=0 ;;\n    rest)\n      case $words[1] in\n");
             names.forEach((child, name) -> script.append("        ").append(name).append(") ")
-                    .append(function(function, name)).append(" && ret=0 ;;\n"));
+                    .append(functionName(function, name)).append(" && ret=0 ;;\n"));
             script.append("      esac ;;\n  esac\n  return ret\n");
         }
         script.append("}\n");
-        names.forEach((child, name) -> add(function(function, name), child));
+        names.forEach((child, name) -> add(functionName(function, name), child));
     }
 
-    private static String function(String parent, String name) {
+    private static String functionName(String parent, String name) {
         return parent + "_" + name.replaceFirst("\\|.*", "");
     }
 
@@ -67,7 +67,7 @@ final class ZshScript {
         return command.getCommandSpec().usageMessage().description()[0];
     }
 
-    private void arguments(CommandSpec command, List<String> words) {
+    private void appendArguments(CommandSpec command, List<String> positionals) {
         List<String> lines = new ArrayList<>();
         // In some commands, everything after the first positional argument belongs to another program.
         lines.add("  _arguments -s -S" + (command.parser().stopAtPositional() ? " -A '-*'" : "")
@@ -75,32 +75,32 @@ final class ZshScript {
         for (OptionSpec option : command.options()) {
             if (!option.hidden()) {
                 for (String name : option.names()) {
-                    lines.add(option(option, name));
+                    lines.add(optionSpec(option, name));
                 }
             }
         }
-        lines.addAll(words);
+        lines.addAll(positionals);
         script.append(String.join(" \\\n    ", lines)).append('\n');
     }
 
-    private static String option(OptionSpec option, String name) {
+    private static String optionSpec(OptionSpec option, String name) {
         boolean repeated = List.class.isAssignableFrom(option.type());
-        String before = repeated ? "*" : "(" + String.join(" ", option.names()) + ")";
-        String explained = "[" + String.join(" ", option.description()).replace("\\", "\\\\").replace("[", "\\[")
+        String prefix = repeated ? "*" : "(" + String.join(" ", option.names()) + ")";
+        String explanation = "[" + String.join(" ", option.description()).replace("\\", "\\\\").replace("[", "\\[")
                 .replace("]", "\\]") + "]";
         if (option.type() == boolean.class) {
-            return quoted(before + name + explained);
+            return quote(prefix + name + explanation);
         }
         String label = option.paramLabel();
-        return quoted(before + name + (name.startsWith("--") ? "=" : "+") + explained + ":" + colons(label) + ":"
+        return quote(prefix + name + (name.startsWith("--") ? "=" : "+") + explanation + ":" + escapeColons(label) + ":"
                 + (label.contains("FILE") ? "_files" : " "));
     }
 
-    private static String colons(String text) {
+    private static String escapeColons(String text) {
         return text.replace("\\", "\\\\").replace(":", "\\:");
     }
 
-    private static String quoted(String text) {
+    private static String quote(String text) {
         return "'" + text.replace("'", "'\\''") + "'";
     }
 }

@@ -10,7 +10,7 @@ import dev.mure.cli.context.ClusterContext;
 import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ final class ContextCreate implements Command {
         String name = flags.onlyArgument("NAME");
         List<String> hosts = flags.values("--host");
         if (hosts.isEmpty()) {
-            throw new UsageErrors("missing --host: where does a manager answer?");
+            throw new CliUsageException("missing --host: where does a manager answer?");
         }
         String description = flags.value("--description");
         ClusterContext context =
@@ -56,18 +56,18 @@ final class ContextCreate implements Command {
         String certificate = flags.value("--cert");
         if (certificate == null) {
             if (flags.has("--key") || flags.has("--ca")) {
-                throw new UsageErrors("--key and --ca go with --cert: name the file of the client certificate");
+                throw new CliUsageException("--key and --ca go with --cert: name the file of the client certificate");
             }
             return null;
         }
         String text = read("--cert", certificate);
         String key = flags.value("--key");
-        String authority = flags.value("--ca");
+        String caFile = flags.value("--ca");
         try {
-            return ClientCredentials.of(authority == null ? text : read("--ca", authority), text,
+            return ClientCredentials.of(caFile == null ? text : read("--ca", caFile), text,
                     key == null ? text : read("--key", key));
         } catch (IllegalArgumentException e) {
-            throw new UsageErrors("--cert " + certificate + (authority == null ? "" : ", --ca " + authority)
+            throw new CliUsageException("--cert " + certificate + (caFile == null ? "" : ", --ca " + caFile)
                     + (key == null ? "" : ", --key " + key) + " can't be used: " + e.getMessage());
         }
     }
@@ -76,7 +76,7 @@ final class ContextCreate implements Command {
         try {
             return TextFile.read(Path.of(file));
         } catch (IOException e) {
-            throw new UsageErrors("can't read " + flag + " " + file + ": " + PrivateFile.reason(e));
+            throw new CliUsageException("can't read " + flag + " " + file + ": " + PrivateFile.reason(e));
         }
     }
 }

@@ -7,7 +7,7 @@ import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,12 +25,12 @@ final class ContextExport implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> arguments = invocation.flags().someArguments("NAME");
+        List<String> arguments = invocation.flags().requireArguments("NAME");
         if (arguments.size() > 2) {
-            throw new UsageErrors("unexpected argument \"" + arguments.get(2) + "\"");
+            throw new CliUsageException("unexpected argument \"" + arguments.get(2) + "\"");
         }
         String name = arguments.getFirst();
-        String json = ContextStore.of(invocation.environment()).get(name).json();
+        String json = ContextStore.of(invocation.environment()).get(name).toJson();
         String file = arguments.size() > 1 ? arguments.get(1) : name + ".murecontext";
         if (file.equals("-")) {
             invocation.out().append(json);

@@ -9,7 +9,7 @@ import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,15 +27,15 @@ final class ContextImport implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> arguments = invocation.flags().someArguments("NAME and FILE");
+        List<String> arguments = invocation.flags().requireArguments("NAME and FILE");
         if (arguments.size() != 2) {
-            throw new UsageErrors("import takes NAME and FILE ('-' for standard input)");
+            throw new CliUsageException("import takes NAME and FILE ('-' for standard input)");
         }
         String name = arguments.get(0);
         String file = arguments.get(1);
         ClusterContext context;
         try {
-            context = ClusterContext.parse(read(file, invocation.in())).named(name);
+            context = ClusterContext.parse(read(file, invocation.in())).withName(name);
         } catch (IOException e) {
             throw new CommandException(ExitCode.FAILURE, "can't read " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {

@@ -39,20 +39,20 @@ final class ContextInspect implements Command {
         TemplateObject document = new TemplateObject();
         document.put("Name", name);
         if (name.equals(ContextStore.DEFAULT)) {
-            document.put("Description", ContextList.OF_DEFAULT);
+            document.put("Description", ContextList.DEFAULT_DESCRIPTION);
             List<Object> hosts = new ArrayList<>();
             for (Endpoint endpoint : Endpoints.of(List.of(), name, invocation.environment())) {
                 hosts.add(endpoint.toString());
             }
             document.put("Hosts", hosts);
-            return document.leaveOut("CA", "").leaveOut("Certificate", "");
+            return document.putOmitted("CA", "").putOmitted("Certificate", "");
         }
         ClusterContext context = ContextStore.of(invocation.environment()).get(name);
         document.put("Description", context.description());
         document.put("Hosts", context.hosts());
         return context.credentials() == null
-                ? document.leaveOut("CA", "").leaveOut("Certificate", "")
-                : document.put("CA", context.credentials().authority())
+                ? document.putOmitted("CA", "").putOmitted("Certificate", "")
+                : document.put("CA", context.credentials().ca())
                         .put("Certificate", context.credentials().certificate());
     }
 }

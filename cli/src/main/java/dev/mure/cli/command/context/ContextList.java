@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure context ls}. */
 final class ContextList implements Command {
-    static final String OF_DEFAULT = "MURE_HOST, else this machine's socket";
+    static final String DEFAULT_DESCRIPTION = "MURE_HOST, else this machine's socket";
 
     @Override
     public CommandSpec spec() {
@@ -29,7 +29,7 @@ final class ContextList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         ContextStore contexts = ContextStore.of(invocation.environment());
         List<String> names = new ArrayList<>(List.of(ContextStore.DEFAULT));
         names.addAll(contexts.names());
@@ -45,18 +45,18 @@ final class ContextList implements Command {
                 new Listing.Column("Error", "ERROR"), new Listing.Column("Current", "CURRENT", false)));
         String current = invocation.context();
         for (String name : names) {
-            boolean chosen = name.equals(current);
-            String shown = name + (table && chosen ? " *" : "");
+            boolean isCurrent = name.equals(current);
+            String displayName = name + (table && isCurrent ? " *" : "");
             try {
                 if (name.equals(ContextStore.DEFAULT)) {
-                    listing.add(shown, OF_DEFAULT, defaultEndpoints(invocation), "", chosen);
+                    listing.add(displayName, DEFAULT_DESCRIPTION, defaultEndpoints(invocation), "", isCurrent);
                 } else {
                     ClusterContext context = contexts.get(name);
-                    listing.add(shown, context.description(), String.join(",", context.hosts()), "",
-                            chosen);
+                    listing.add(displayName, context.description(), String.join(",", context.hosts()), "",
+                            isCurrent);
                 }
             } catch (CommandException e) {
-                listing.add(shown, "", "", e.getMessage(), chosen);
+                listing.add(displayName, "", "", e.getMessage(), isCurrent);
             }
         }
         return FormatFlags.print(listing, invocation);

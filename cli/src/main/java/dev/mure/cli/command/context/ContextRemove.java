@@ -21,7 +21,7 @@ final class ContextRemove implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> names = flags.someArguments("NAME");
+        List<String> names = flags.requireArguments("NAME");
         ContextStore contexts = ContextStore.of(invocation.environment());
         for (String name : names) {
             if (name.equals(ContextStore.DEFAULT)) {

@@ -15,7 +15,7 @@ final class ContextShow implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        invocation.flags().noArguments();
+        invocation.flags().requireNoArguments();
         invocation.out().append(invocation.context()).append('\n');
         return ExitCode.OK;
     }

@@ -5,13 +5,13 @@ package dev.mure.cli.command.doctor;
  *
  * @param remedy the action that fixes the problem; empty if the check passed
  */
-record Diagnosis(String subject, String words, String cure) {
+record Diagnosis(String subject, String message, String remedy) {
 
-    static Diagnosis well(String subject, String words) {
-        return new Diagnosis(subject, words, "");
+    static Diagnosis ok(String subject, String message) {
+        return new Diagnosis(subject, message, "");
     }
 
-    boolean isWell() {
-        return cure.isEmpty();
+    boolean isOk() {
+        return remedy.isEmpty();
     }
 }

@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
@@ -35,20 +35,20 @@ public final class DoctorCommand implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Path root = Path.of("/");
-        HostSystem machine = new HostSystem(root);
-        List<Diagnosis> findings = new ArrayList<>(List.of(machine.system(),
-                machine.engine(Path.of("/var/run/docker.sock")), NetworkChecks.look(root), machine.limits(),
-                machine.disk(Path.of("/var/lib/mure")), machine.clock()));
+        HostSystem host = new HostSystem(root);
+        List<Diagnosis> findings = new ArrayList<>(List.of(host.checkSystem(),
+                host.checkEngine(Path.of("/var/run/docker.sock")), NetworkChecks.check(root), host.checkLimits(),
+                host.checkDisk(Path.of("/var/lib/mure")), host.checkClock()));
         List<NodeView> nodes = nodes(invocation);
-        findings.add(HostSystem.port(GRPC_PORT, "a manager's clients and agents", !nodes.isEmpty()));
-        findings.add(HostSystem.port(RAFT_PORT, "managers among themselves", !nodes.isEmpty()));
-        findings.add(HostSystem.port(AGENT_PORT, "connections to published ports", !nodes.isEmpty()));
+        findings.add(HostSystem.checkPort(GRPC_PORT, "a manager's clients and agents", !nodes.isEmpty()));
+        findings.add(HostSystem.checkPort(RAFT_PORT, "managers among themselves", !nodes.isEmpty()));
+        findings.add(HostSystem.checkPort(AGENT_PORT, "connections to published ports", !nodes.isEmpty()));
         for (String manager : invocation.flags().arguments()) {
-            findings.add(HostSystem.reach("manager", address(manager)));
+            findings.add(HostSystem.checkReachable("manager", parseAddress(manager)));
         }
-        nodes.stream().filter(node -> !node.getSelf()).map(NodeView::getNode).forEach(node -> reach(node, findings));
+        nodes.stream().filter(node -> !node.getSelf()).map(NodeView::getNode).forEach(node -> checkReachability(node, findings));
         findings.forEach(finding -> print(finding, invocation));
-        return findings.stream().allMatch(Diagnosis::isWell) ? ExitCode.OK : ExitCode.FAILURE;
+        return findings.stream().allMatch(Diagnosis::isOk) ? ExitCode.OK : ExitCode.FAILURE;
     }
 
     /** Returns the cluster's nodes; empty if this host is not in a cluster. */
@@ -61,23 +61,23 @@ public final class DoctorCommand implements Command {
         }
     }
 
-    private static NodeAddress address(String manager) {
+    private static NodeAddress parseAddress(String manager) {
         return NodeAddress.parse(manager)
-                .or(() -> NodeAddress.host(manager).map(host -> new NodeAddress(host, GRPC_PORT)))
+                .or(() -> NodeAddress.parseHost(manager).map(host -> new NodeAddress(host, GRPC_PORT)))
                 .orElseThrow(
-                        () -> new UsageErrors("invalid value \"" + manager + "\" for MANAGER: expected HOST[:PORT]"));
+                        () -> new CliUsageException("invalid value \"" + manager + "\" for MANAGER: expected HOST[:PORT]"));
     }
 
-    private static void reach(Node node, List<Diagnosis> findings) {
+    private static void checkReachability(Node node, List<Diagnosis> findings) {
         for (String address : List.of(node.getManager().getGrpcAddress(), node.getManager().getRaftAddress(),
                 node.getDescription().getTrafficAddress())) {
-            NodeAddress.parse(address).ifPresent(there -> findings.add(HostSystem.reach(node.getName(), there)));
+            NodeAddress.parse(address).ifPresent(parsed -> findings.add(HostSystem.checkReachable(node.getName(), parsed)));
         }
     }
 
     private static void print(Diagnosis finding, Invocation invocation) {
-        invocation.out().append(finding.isWell() ? "ok     " : "wrong  ").append(finding.subject())
-                .append(" ".repeat(Math.max(1, SUBJECT_WIDTH - finding.subject().length()))).append(finding.words())
-                .append(finding.isWell() ? "" : "; " + finding.cure()).append('\n');
+        invocation.out().append(finding.isOk() ? "ok     " : "wrong  ").append(finding.subject())
+                .append(" ".repeat(Math.max(1, SUBJECT_WIDTH - finding.subject().length()))).append(finding.message())
+                .append(finding.isOk() ? "" : "; " + finding.remedy()).append('\n');
     }
 }

@@ -16,25 +16,25 @@ final class NetworkChecks {
      *
      * @param root the root of the host's file system
      */
-    static Diagnosis look(Path root) {
-        NetworkTools machine = new NetworkTools(root);
-        boolean kernelHasIt = machine.kernelHasWireGuard();
+    static Diagnosis check(Path root) {
+        NetworkTools tools = new NetworkTools(root);
+        boolean kernelHasWireGuard = tools.kernelHasWireGuard();
         Map<String, String> packages = new LinkedHashMap<>();
         packages.put("ip", "iproute2");
         packages.put("nft", "nftables");
         packages.put("wg", "wireguard-tools");
         packages.put("conntrack", "conntrack");
-        if (!kernelHasIt) {
+        if (!kernelHasWireGuard) {
             packages.put("wireguard-go", "wireguard-go");
         }
-        packages.keySet().removeIf(program -> machine.find(program).isPresent());
+        packages.keySet().removeIf(program -> tools.find(program).isPresent());
         if (!packages.isEmpty()) {
             return new Diagnosis("networks",
                     "services can't have them without " + String.join(", ", packages.keySet()),
-                    new PackageManager(root).install(packages.values()));
+                    new PackageManager(root).installCommand(packages.values()));
         }
-        return kernelHasIt || Files.exists(root.resolve("dev/net/tun"))
-                ? Diagnosis.well("networks", "what services need for them is installed")
+        return kernelHasWireGuard || Files.exists(root.resolve("dev/net/tun"))
+                ? Diagnosis.ok("networks", "what services need for them is installed")
                 : new Diagnosis("networks", "the kernel has neither WireGuard nor /dev/net/tun", "modprobe tun");
     }
 }

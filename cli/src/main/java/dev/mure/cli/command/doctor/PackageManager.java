@@ -13,18 +13,18 @@ import java.util.stream.Collectors;
  */
 record PackageManager(Path root) {
 
-    private static final Map<String, String> OF_FEDORA =
+    private static final Map<String, String> FEDORA_NAMES =
             Map.of("iproute2", "iproute", "conntrack", "conntrack-tools", "docker.io", "moby-engine");
 
     /** Returns the command that installs the packages, given by their Debian names. */
-    String install(Collection<String> packages) {
+    String installCommand(Collection<String> packages) {
         boolean fedora = !Files.exists(root.resolve("usr/bin/apt")) && Files.exists(root.resolve("usr/bin/dnf"));
         return (fedora ? "dnf install " : "apt install ") + packages.stream()
-                .map(name -> fedora ? OF_FEDORA.getOrDefault(name, name) : name)
+                .map(name -> fedora ? FEDORA_NAMES.getOrDefault(name, name) : name)
                 .collect(Collectors.joining(" "));
     }
 
-    String install(String name) {
-        return install(List.of(name));
+    String installCommand(String name) {
+        return installCommand(List.of(name));
     }
 }

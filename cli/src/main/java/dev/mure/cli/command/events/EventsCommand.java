@@ -46,12 +46,12 @@ public final class EventsCommand implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
-        Function<Event, String> line = line(flags.value("--format"));
+        flags.requireNoArguments();
+        Function<Event, String> formatter = formatter(flags.value("--format"));
         WatchEventsRequest.Builder request = WatchEventsRequest.newBuilder();
         FilterFlag filters = new FilterFlag(flags, EventDocument.FILTERS.toArray(String[]::new));
         for (String key : EventDocument.FILTERS) {
-            filters.of(key).forEach(value -> request.addFilters(Label.newBuilder().setKey(key).setValue(value)));
+            filters.valuesOf(key).forEach(value -> request.addFilters(Label.newBuilder().setKey(key).setValue(value)));
         }
         Instant now = invocation.environment().time().now();
         if (flags.has("--since")) {
@@ -62,46 +62,46 @@ public final class EventsCommand implements Command {
         }
         ControlClient client = invocation.client();
         new ResumedStream(client, invocation.environment().time()).read(
-                tries -> client.streams().watchEvents(request.build(), tries),
-                answer -> print(answer, line, invocation, request));
+                attempts -> client.streams().watchEvents(request.build(), attempts),
+                response -> print(response, formatter, invocation, request));
         return ExitCode.OK;
     }
 
-    private static void print(WatchEventsResponse answer, Function<Event, String> line, Invocation invocation,
-            WatchEventsRequest.Builder next) {
-        for (Event event : answer.getEventsList()) {
-            invocation.out().append(line.apply(event)).append('\n');
+    private static void print(WatchEventsResponse response, Function<Event, String> formatter, Invocation invocation,
+            WatchEventsRequest.Builder nextRequest) {
+        for (Event event : response.getEventsList()) {
+            invocation.out().append(formatter.apply(event)).append('\n');
         }
         invocation.out().flush();
-        next.setAfterIndex(answer.getIndex());
+        nextRequest.setAfterIndex(response.getIndex());
     }
 
-    private static Function<Event, String> line(@Nullable String format) {
+    private static Function<Event, String> formatter(@Nullable String format) {
         if (format == null || format.isEmpty()) {
-            return EventsCommand::text;
+            return EventsCommand::formatDefault;
         }
         if (format.equals("json")) {
             return event -> JsonTreeWriter.compact(EventDocument.of(event));
         }
         try {
             Template template = Template.parse(format, EventDocument.of(Event.getDefaultInstance()));
-            return event -> filledIn(template, event);
+            return event -> render(template, event);
         } catch (IllegalArgumentException e) {
-            throw FormatFlags.wrongTemplate(e);
+            throw FormatFlags.invalidTemplate(e);
         }
     }
 
-    private static String filledIn(Template template, Event event) {
+    private static String render(Template template, Event event) {
         try {
             return template.render(EventDocument.of(event));
         } catch (IllegalArgumentException e) {
-            throw FormatFlags.wrongTemplate(e);
+            throw FormatFlags.invalidTemplate(e);
         }
     }
 
-    private static String text(Event event) {
-        Instant at = Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
-        return TIME.format(at.atZone(ZoneId.systemDefault())) + ' ' + event.getType() + ' ' + event.getAction() + ' '
+    private static String formatDefault(Event event) {
+        Instant time = Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
+        return TIME.format(time.atZone(ZoneId.systemDefault())) + ' ' + event.getType() + ' ' + event.getAction() + ' '
                 + event.getId() + event.getAttributesList().stream()
                         .map(attribute -> attribute.getKey() + '=' + attribute.getValue())
                         .collect(Collectors.joining(", ", " (", ")"));

@@ -17,8 +17,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure explain}: prints the causes of problems, limited to what fits on one screen. */
 public final class ExplainCommand implements Command {
     /** Maximum number of problems to print in full; with more, each is summarized. */
-    private static final int MOST_WHOLE = 3;
-    private static final int MOST = 8;
+    private static final int MAX_DETAILED = 3;
+    private static final int MAX_SHOWN = 8;
 
     @Override
     public CommandSpec spec() {
@@ -36,30 +36,30 @@ public final class ExplainCommand implements Command {
         ExplainResponse response =
                 invocation.client().call(ExplainRequest.newBuilder().addAllSubjects(flags.arguments()).build(),
                         ExplainResponse.getDefaultInstance());
-        List<Explanation> found = response.getExplanationsList();
+        List<Explanation> explanations = response.getExplanationsList();
         if (flags.value("--format") != null) {
             List<Object> documents = new ArrayList<>();
-            found.forEach(one -> documents.add(ExplanationText.document(one)));
+            explanations.forEach(explanation -> documents.add(ExplanationText.document(explanation)));
             InspectFlags.print(invocation, documents);
             return ExitCode.OK;
         }
-        if (found.isEmpty()) {
+        if (explanations.isEmpty()) {
             invocation.out()
                     .append(flags.arguments().isEmpty() ? "" : String.join(", ", flags.arguments()) + ": ")
                     .append("all is as wanted\n");
             return ExitCode.OK;
         }
-        boolean whole = found.size() <= MOST_WHOLE;
-        for (Explanation one : found.subList(0, Math.min(MOST, found.size()))) {
-            for (String line : whole ? ExplanationText.whole(one) : ExplanationText.brief(one)) {
+        boolean detailed = explanations.size() <= MAX_DETAILED;
+        for (Explanation explanation : explanations.subList(0, Math.min(MAX_SHOWN, explanations.size()))) {
+            for (String line : detailed ? ExplanationText.detailed(explanation) : ExplanationText.brief(explanation)) {
                 invocation.out().append(line).append('\n');
             }
         }
-        int more = Math.max(0, found.size() - MOST) + response.getLeftOut();
-        if (more > 0) {
-            invocation.out().append("and " + more + " more\n");
+        int omitted = Math.max(0, explanations.size() - MAX_SHOWN) + response.getLeftOut();
+        if (omitted > 0) {
+            invocation.out().append("and " + omitted + " more\n");
         }
-        if (!whole) {
+        if (!detailed) {
             invocation.out().append("See 'mure explain NAME' for all that is known of one.\n");
         }
         return ExitCode.OK;

@@ -17,8 +17,8 @@ record FileCreate(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NAME FILE|-",
-                "Create a " + noun.word() + " from a file or standard input.")
-                .list("-l", "--label", "KEY=VALUE", "A label of the " + noun.word() + ". May be repeated.")
+                "Create a " + noun.displayName() + " from a file or standard input.")
+                .list("-l", "--label", "KEY=VALUE", "A label of the " + noun.displayName() + ". May be repeated.")
                 .value("--template-driver", "DRIVER",
                         "Have the content filled in for each task, as a template: golang.")
                 .build();
@@ -29,7 +29,7 @@ record FileCreate(FileNoun noun) implements Command {
         Flags flags = invocation.flags();
         FileInput input = FileInput.of(flags.arguments());
         CreateFileRequest request = CreateFileRequest.newBuilder()
-                .setRequest(invocation.newRequest(0))
+                .setRequest(invocation.newRequestId(0))
                 .setKind(noun.kind())
                 .setName(input.name())
                 .addAllLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label"), "--label"))

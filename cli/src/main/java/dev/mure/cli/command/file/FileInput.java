@@ -5,7 +5,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -23,11 +23,11 @@ record FileInput(String name, String file) {
 
     static FileInput of(List<String> arguments) {
         if (arguments.size() < 2) {
-            throw new UsageErrors(
+            throw new CliUsageException(
                     "missing argument: " + (arguments.isEmpty() ? "NAME" : "FILE, or - for standard input"));
         }
         if (arguments.size() > 2) {
-            throw new UsageErrors("unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
+            throw new CliUsageException("unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
         }
         return new FileInput(arguments.getFirst(), arguments.get(1));
     }
@@ -37,16 +37,16 @@ record FileInput(String name, String file) {
         try (InputStream in = file.equals("-") ? invocation.in() : Files.newInputStream(Path.of(file))) {
             bytes = in.readNBytes(noun.maxBytes() + 1);
         } catch (IOException e) {
-            throw new CommandException(ExitCode.FAILURE, what() + " can't be read: " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, sourceName() + " can't be read: " + PrivateFile.reason(e));
         }
         if (bytes.length == 0 || bytes.length > noun.maxBytes()) {
             throw new CommandException(ExitCode.FAILURE,
-                    what() + (bytes.length == 0 ? " is empty" : " is too large") + ": a " + noun.word()
+                    sourceName() + (bytes.length == 0 ? " is empty" : " is too large") + ": a " + noun.displayName()
                             + " has 1 to " + noun.maxBytes() + " bytes");
         }
         ByteString content = ByteString.copyFrom(bytes);
         if (noun == FileNoun.SECRET && isOneLineWithNewline(content)) {
-            invocation.warn(List.of(what() + " ends with a newline, which is part of the secret: to leave it out, use"
+            invocation.warn(List.of(sourceName() + " ends with a newline, which is part of the secret: to leave it out, use"
                     + " printf %s instead of echo"));
         }
         return content;
@@ -60,7 +60,7 @@ record FileInput(String name, String file) {
         return content.isValidUtf8() && content.toStringUtf8().indexOf('\n') == content.toStringUtf8().length() - 1;
     }
 
-    private String what() {
+    private String sourceName() {
         return file.equals("-") ? "standard input" : file;
     }
 }

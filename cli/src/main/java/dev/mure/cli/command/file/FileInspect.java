@@ -24,8 +24,8 @@ record FileInspect(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(InspectFlags.declare(
-                FlagSpecs.command("[OPTIONS] " + noun.label() + " [" + noun.label() + "...]",
-                        "Show all about one or more " + noun.word() + "s"
+                FlagSpecs.command("[OPTIONS] " + noun.argumentLabel() + " [" + noun.argumentLabel() + "...]",
+                        "Show all about one or more " + noun.displayName() + "s"
                                 + (noun == FileNoun.SECRET ? " but what is in them." : ".")),
                 "{{.Spec.Name}}")).build();
     }
@@ -33,7 +33,7 @@ record FileInspect(FileNoun noun) implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> names = flags.someArguments(noun.label());
+        List<String> names = flags.requireArguments(noun.argumentLabel());
         boolean pretty = InspectFlags.isPretty(flags);
         List<String> errors = new ArrayList<>();
         List<Object> documents = new ArrayList<>();
@@ -42,10 +42,10 @@ record FileInspect(FileNoun noun) implements Command {
                 ListFilesResponse response = invocation.client().call(ListFilesRequest.newBuilder()
                         .setKind(noun.kind()).addFiles(name).setWithData(true)
                         .setConsistency(StaleReads.consistency(flags)).build(), ListFilesResponse.getDefaultInstance());
-                StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+                StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
                 FileView file = response.getFiles(0);
                 if (pretty) {
-                    invocation.out().append(pretty(file));
+                    invocation.out().append(formatPretty(file));
                 } else {
                     documents.add(FileDocument.of(file, noun.kind()));
                 }
@@ -53,7 +53,7 @@ record FileInspect(FileNoun noun) implements Command {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }
-                errors.add("no such " + noun.word() + ": " + name);
+                errors.add("no such " + noun.displayName() + ": " + name);
             }
         }
         if (!pretty) {
@@ -66,7 +66,7 @@ record FileInspect(FileNoun noun) implements Command {
     }
 
     /** Formats the file like Docker, which aligns configs with tabs and secrets with spaces. */
-    private String pretty(FileView file) {
+    private String formatPretty(FileView file) {
         boolean secret = noun == FileNoun.SECRET;
         StringBuilder text = new StringBuilder();
         text.append(secret ? "ID:              " : "ID:\t\t\t").append(file.getId());
@@ -82,9 +82,9 @@ record FileInspect(FileNoun noun) implements Command {
         }
         text.append(secret ? "\nDriver:            " : "");
         text.append(secret ? "\nCreated at:        " : "\nCreated at:            \t")
-                .append(DockerText.utc(file.getCreatedAt()));
+                .append(DockerText.formatUtc(file.getCreatedAt()));
         text.append(secret ? "\nUpdated at:        " : "\nUpdated at:            \t")
-                .append(DockerText.utc(file.getUpdatedAt()));
+                .append(DockerText.formatUtc(file.getUpdatedAt()));
         if (!secret) {
             text.append("\nData:\n").append(file.getData().toStringUtf8());
         }

@@ -26,7 +26,7 @@ record FileList(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(
-                FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List " + noun.word() + "s."),
+                FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List " + noun.displayName() + "s."),
                         "id, label, name"))
                 .aliases("list")
                 .build();
@@ -35,15 +35,15 @@ record FileList(FileNoun noun) implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, "id", "label", "name");
         ListFilesResponse response = invocation.client().call(ListFilesRequest.newBuilder().setKind(noun.kind())
                 .setConsistency(StaleReads.consistency(flags)).build(), ListFilesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<FileView> files = new ArrayList<>();
         for (FileView file : response.getFilesList()) {
-            if (begins(filters.of("id"), file.getId()) && begins(filters.of("name"), file.getName())
-                    && hasAll(filters.of("label"), file.getLabelsList())) {
+            if (matchesPrefix(filters.valuesOf("id"), file.getId()) && matchesPrefix(filters.valuesOf("name"), file.getName())
+                    && hasAllLabels(filters.valuesOf("label"), file.getLabelsList())) {
                 files.add(file);
             }
         }
@@ -65,25 +65,25 @@ record FileList(FileNoun noun) implements Command {
         for (FileView file : files) {
             listing.add(file.getId(), file.getName(), "",
                     HumanDuration.ago(DockerText.since(file.getCreatedAt(), now)),
-                    HumanDuration.ago(DockerText.since(file.getUpdatedAt(), now)), labels(file.getLabelsList()));
+                    HumanDuration.ago(DockerText.since(file.getUpdatedAt(), now)), formatLabels(file.getLabelsList()));
         }
         return listing;
     }
 
-    private static String labels(List<Label> labels) {
-        List<String> texts = new ArrayList<>();
+    private static String formatLabels(List<Label> labels) {
+        List<String> pairs = new ArrayList<>();
         for (Label label : labels) {
-            texts.add(label.getKey() + '=' + label.getValue());
+            pairs.add(label.getKey() + '=' + label.getValue());
         }
-        return String.join(",", texts);
+        return String.join(",", pairs);
     }
 
-    private static boolean begins(List<String> beginnings, String text) {
-        return beginnings.isEmpty() || beginnings.stream().anyMatch(text::startsWith);
+    private static boolean matchesPrefix(List<String> prefixes, String text) {
+        return prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith);
     }
 
-    private static boolean hasAll(List<String> wanted, List<Label> labels) {
-        return wanted.stream().allMatch(text -> labels.stream()
+    private static boolean hasAllLabels(List<String> required, List<Label> labels) {
+        return required.stream().allMatch(text -> labels.stream()
                 .anyMatch(label -> text.equals(label.getKey())
                         || text.equals(label.getKey() + '=' + label.getValue())));
     }

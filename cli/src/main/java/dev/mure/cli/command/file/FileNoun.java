@@ -8,22 +8,22 @@ public enum FileNoun {
     SECRET("secret", FileKind.FILE_KIND_SECRET, 500 << 10),
     CONFIG("config", FileKind.FILE_KIND_CONFIG, 1_000 << 10);
 
-    private final String word;
+    private final String displayName;
     private final FileKind kind;
     private final int maxBytes;
 
-    FileNoun(String word, FileKind kind, int maxBytes) {
-        this.word = word;
+    FileNoun(String displayName, FileKind kind, int maxBytes) {
+        this.displayName = displayName;
         this.kind = kind;
         this.maxBytes = maxBytes;
     }
 
-    String word() {
-        return word;
+    String displayName() {
+        return displayName;
     }
 
     /** Returns the argument placeholder shown in help. */
-    String label() {
+    String argumentLabel() {
         return name();
     }
 
@@ -37,7 +37,7 @@ public enum FileNoun {
     }
 
     /** Returns the display name for the start of a sentence. */
-    String capital() {
-        return DockerText.capital(word);
+    String capitalized() {
+        return DockerText.capitalize(displayName);
     }
 }

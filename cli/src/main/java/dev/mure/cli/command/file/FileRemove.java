@@ -13,17 +13,17 @@ import picocli.CommandLine.Model.CommandSpec;
 record FileRemove(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command(noun.label() + " [" + noun.label() + "...]",
-                "Remove one or more " + noun.word() + "s that no service uses.", "",
+        return FlagSpecs.command(noun.argumentLabel() + " [" + noun.argumentLabel() + "...]",
+                "Remove one or more " + noun.displayName() + "s that no service uses.", "",
                 "Services can't be taken back to revisions that used it.").aliases("remove").build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         ExitCode exitCode = ExitCode.OK;
-        for (String file : invocation.flags().someArguments(noun.label())) {
+        for (String file : invocation.flags().requireArguments(noun.argumentLabel())) {
             try {
-                invocation.client().call(RemoveFileRequest.newBuilder().setRequest(invocation.newRequest(0))
+                invocation.client().call(RemoveFileRequest.newBuilder().setRequest(invocation.newRequestId(0))
                         .setKind(noun.kind()).setFile(file).build(), RemoveFileResponse.getDefaultInstance());
                 invocation.out().append(file).append('\n');
             } catch (ControlException e) {

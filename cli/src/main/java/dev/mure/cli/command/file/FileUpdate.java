@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
-import dev.mure.cli.command.follow.FollowOptions;
+import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateFileResponse;
@@ -18,8 +18,8 @@ import picocli.CommandLine.Model.CommandSpec;
 record FileUpdate(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] " + noun.label() + " [FILE|-]",
-                "Give a " + noun.word() + " new content, and update the services that use it.", "",
+        return FlagSpecs.command("[OPTIONS] " + noun.argumentLabel() + " [FILE|-]",
+                "Give a " + noun.displayName() + " new content, and update the services that use it.", "",
                 "Each of them gets a new revision, which is rolled out by its update policy; 'service rollback' brings the old"
                         + " content back. Ends as 'service update' does: with 10 when an update is paused, and so on. Without"
                         + " a file only the labels change, which no service notices.")
@@ -33,34 +33,34 @@ record FileUpdate(FileNoun noun) implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        boolean labels = flags.has("--label-add") || flags.has("--label-rm");
-        boolean content = !labels || flags.arguments().size() != 1;
-        String name = content ? FileInput.of(flags.arguments()).name() : flags.onlyArgument("NAME");
+        boolean changesLabels = flags.has("--label-add") || flags.has("--label-rm");
+        boolean changesContent = !changesLabels || flags.arguments().size() != 1;
+        String name = changesContent ? FileInput.of(flags.arguments()).name() : flags.onlyArgument("NAME");
         UpdateFileRequest.Builder request = UpdateFileRequest.newBuilder()
                 .setKind(noun.kind())
                 .setFile(name)
                 .addAllAddLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
                 .addAllRemoveLabels(flags.values("--label-rm"));
-        if (content) {
+        if (changesContent) {
             request.setData(FileInput.of(flags.arguments()).read(noun, invocation));
         }
         UpdateFileResponse response = invocation.client()
-                .call(request.setRequest(invocation.newRequest(0)).build(), UpdateFileResponse.getDefaultInstance());
+                .call(request.setRequest(invocation.newRequestId(0)).build(), UpdateFileResponse.getDefaultInstance());
         invocation.out().append(response.getId()).append('\n');
         if (response.getUnchanged()) {
-            invocation.err().append("mure: ").append(noun.word()).append(' ').append(name)
-                    .append(labels ? " is like this already\n" : " has this content already\n");
+            invocation.err().append("mure: ").append(noun.displayName()).append(' ').append(name)
+                    .append(changesLabels ? " is like this already\n" : " has this content already\n");
         }
         ExitCode exitCode = ExitCode.OK;
         for (UpdatedService service : response.getServicesList()) {
             invocation.out().append(service.getName()).append('\n');
-            ExitCode ended = FollowOptions.of(invocation, service.getName(), UpdateServiceResponse.newBuilder()
+            ExitCode result = ChangeFollower.follow(invocation, service.getName(), UpdateServiceResponse.newBuilder()
                     .setId(service.getId())
                     .setEffect(UpdateServiceResponse.Effect.NEW_REVISION)
                     .setRevision(service.getRevision())
                     .setIndex(response.getIndex())
                     .build());
-            exitCode = exitCode == ExitCode.OK ? ended : exitCode;
+            exitCode = exitCode == ExitCode.OK ? result : exitCode;
         }
         return exitCode;
     }

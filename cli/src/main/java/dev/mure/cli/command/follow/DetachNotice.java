@@ -17,21 +17,21 @@ public final class DetachNotice {
      *
      * @param progressCommand the command with which the user can check progress
      */
-    public static <T> T show(CliEnvironment environment, String check, Supplier<T> shown) {
+    public static <T> T follow(CliEnvironment environment, String progressCommand, Supplier<T> follower) {
         try {
             // Flush now: warnings are useless minutes later.
             environment.err().flush();
             environment.out().flush();
-            try (InterruptHooks.Registration _ = environment.interrupts().before(() -> {
-                environment.out().append("\nOperation continuing in background.\nUse '" + check
+            try (InterruptHooks.Registration _ = environment.interrupts().register(() -> {
+                environment.out().append("\nOperation continuing in background.\nUse '" + progressCommand
                         + "' to check progress.\n");
                 environment.out().flush();
             })) {
-                return shown.get();
+                return follower.get();
             }
         } catch (BrokenPipeException e) {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "nobody reads the output any more: the operation"
-                    + " continues in background, use '" + check + "' to check progress");
+                    + " continues in background, use '" + progressCommand + "' to check progress");
         }
     }
 }

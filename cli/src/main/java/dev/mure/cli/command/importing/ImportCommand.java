@@ -8,7 +8,7 @@ import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure import}. */
 public final class ImportCommand implements Command {
 
-    private static final String UNIX = "unix://";
-    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final String UNIX_SCHEME = "unix://";
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(5);
 
     @Override
     public CommandSpec spec() {
@@ -42,15 +42,15 @@ public final class ImportCommand implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         TimeSource time = invocation.environment().time();
-        StepWaiter waiting = new StepWaiter(timeout(flags), time, invocation.out());
-        SourceSwarm source = new SourceSwarm(engine(flags), time);
+        StepWaiter waiter = new StepWaiter(timeout(flags), time, invocation.out());
+        SourceSwarm source = new SourceSwarm(engineSocket(flags), time);
         SwarmInventory swarm = source.read();
-        ImportRun run = new ImportRun(invocation, new StepExecutor(source, new TargetCluster(invocation), swarm, waiting));
-        return flags.isSet("--back") ? run.back(flags.arguments()) : run.forth(flags.arguments());
+        ImportRun run = new ImportRun(invocation, new StepExecutor(source, new TargetCluster(invocation), swarm, waiter));
+        return flags.isSet("--back") ? run.rollBack(flags.arguments()) : run.importServices(flags.arguments());
     }
 
     private static Duration timeout(Flags flags) {
-        Duration timeout = flags.has("--timeout") ? flags.duration("--timeout") : TIMEOUT;
+        Duration timeout = flags.has("--timeout") ? flags.duration("--timeout") : DEFAULT_TIMEOUT;
         if (timeout.toSeconds() < 1 || timeout.compareTo(Duration.ofDays(1)) > 0) {
             throw Flags.invalid("--timeout", String.valueOf(flags.value("--timeout")), "a duration from 1s to 24h");
         }
@@ -58,14 +58,14 @@ public final class ImportCommand implements Command {
     }
 
     /** Parses {@code --from}. There is no default, because {@code DOCKER_HOST} may already point to Mure. */
-    private static Endpoint.UnixSocket engine(Flags flags) {
+    private static Endpoint.UnixSocket engineSocket(Flags flags) {
         String from = flags.value("--from");
         if (from == null) {
-            throw new UsageErrors("missing flag: --from, on a manager of the swarm usually unix:///var/run/docker.sock");
+            throw new CliUsageException("missing flag: --from, on a manager of the swarm usually unix:///var/run/docker.sock");
         }
-        if (!from.startsWith(UNIX) || from.equals(UNIX) || from.indexOf('\0') >= 0) {
+        if (!from.startsWith(UNIX_SCHEME) || from.equals(UNIX_SCHEME) || from.indexOf('\0') >= 0) {
             throw Flags.invalid("--from", from, "unix://PATH, the engine's socket on a manager of the swarm");
         }
-        return new Endpoint.UnixSocket(Path.of(from.substring(UNIX.length())));
+        return new Endpoint.UnixSocket(Path.of(from.substring(UNIX_SCHEME.length())));
     }
 }

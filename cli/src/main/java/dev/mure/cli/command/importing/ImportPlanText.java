@@ -23,8 +23,8 @@ final class ImportPlanText {
             List<ServiceMove> step = steps.get(i);
             for (ServiceMove move : step) {
                 table.row(Integer.toString(i + 1), move.service().name(), Integer.toString(move.nodeIds().size()),
-                        move.nodes(),
-                        ports(move), String.join(", ", move.volumes()));
+                        move.nodeNames(),
+                        formatPorts(move), String.join(", ", move.volumes()));
             }
             if (step.size() > 1) {
                 lines.add("step " + (i + 1) + " moves as one, since no network reaches from the swarm into Mure: "
@@ -44,7 +44,7 @@ final class ImportPlanText {
                 + moves.stream().map(move -> move.service().name()).collect(Collectors.joining(", ")) + '\n';
     }
 
-    private static String ports(ServiceMove move) {
+    private static String formatPorts(ServiceMove move) {
         return PortEntry.of(move.service().spec()).stream().filter(port -> port.published() != 0)
                 .map(port -> port.published() + (port.protocol() == PortConfig.Protocol.UDP ? "/udp" : ""))
                 .collect(Collectors.joining(", "));

@@ -22,21 +22,21 @@ import java.util.function.IntConsumer;
 /** One run of {@code mure import}: prints the plan and, unless it is blocked, executes its steps. */
 final class ImportRun {
 
-    private static final String AGAIN =
+    private static final String RERUN_HINT =
             "services may be stopped: type the command again to go on, or with --back to undo it";
 
     private final Invocation invocation;
-    private final StepExecutor handover;
+    private final StepExecutor executor;
     private final SwarmInventory swarm;
     private final MureInventory mure;
-    private final boolean onlyPlan;
+    private final boolean planOnly;
 
-    ImportRun(Invocation invocation, StepExecutor handover) {
+    ImportRun(Invocation invocation, StepExecutor executor) {
         this.invocation = invocation;
-        this.handover = handover;
-        this.swarm = handover.swarm();
-        this.mure = handover.destination().read(swarm);
-        this.onlyPlan = invocation.flags().isSet("--plan");
+        this.executor = executor;
+        this.swarm = executor.swarm();
+        this.mure = executor.target().read(swarm);
+        this.planOnly = invocation.flags().isSet("--plan");
     }
 
     /**
@@ -45,23 +45,23 @@ final class ImportRun {
      *
      * @param requested names of services or stacks; empty for all
      */
-    ExitCode forth(List<String> wanted) {
-        List<String> returning = ReverseImportPlan.unfinished(swarm, wanted);
-        if (!returning.isEmpty()) {
+    ExitCode importServices(List<String> requested) {
+        List<String> rollingBack = ReverseImportPlan.unfinishedRollbacks(swarm, requested);
+        if (!rollingBack.isEmpty()) {
             invocation.warn(
-                    List.of("the way back of " + String.join(", ", returning) + " was cut off: this run only ends it"));
-            ExitCode end = back(returning);
-            return onlyPlan ? end : ExitCode.ROLLED_BACK;
+                    List.of("the way back of " + String.join(", ", rollingBack) + " was cut off: this run only ends it"));
+            ExitCode exitCode = rollBack(rollingBack);
+            return planOnly ? exitCode : ExitCode.ROLLED_BACK;
         }
-        ImportPlan plan = new ImportPlan(swarm, mure, wanted);
-        Map<String, RegistryLogin> logins = logins(plan);
-        handover.destination().tryOut(plan);
+        ImportPlan plan = new ImportPlan(swarm, mure, requested);
+        Map<String, RegistryLogin> logins = collectLogins(plan);
+        executor.target().dryRun(plan);
         List<ImportStep> steps = plan.steps();
         List<List<ServiceMove>> moves = steps.stream().map(ImportStep::moves).toList();
-        present(moves, plan.findings());
-        if (!onlyPlan) {
-            plan.labels().forEach(handover.destination()::label);
-            carryOut(moves, number -> toMure(steps.get(number), logins));
+        reportPlan(moves, plan.findings());
+        if (!planOnly) {
+            plan.labelUpdates().forEach(executor.target()::labelNode);
+            executeSteps(moves, stepIndex -> moveToMure(steps.get(stepIndex), logins));
         }
         return ExitCode.OK;
     }
@@ -71,11 +71,11 @@ final class ImportRun {
      *
      * @param requested names of services or stacks; empty for all
      */
-    ExitCode back(List<String> wanted) {
-        ReverseImportPlan plan = new ReverseImportPlan(swarm, mure, wanted);
-        present(plan.steps(), plan.findings());
-        if (!onlyPlan) {
-            carryOut(plan.steps(), number -> toSwarm(plan.steps().get(number)));
+    ExitCode rollBack(List<String> requested) {
+        ReverseImportPlan plan = new ReverseImportPlan(swarm, mure, requested);
+        reportPlan(plan.steps(), plan.findings());
+        if (!planOnly) {
+            executeSteps(plan.steps(), stepIndex -> moveToSwarm(plan.steps().get(stepIndex)));
         }
         return ExitCode.OK;
     }
@@ -84,7 +84,7 @@ final class ImportRun {
      * Collects the user's registry logins, because Swarm exposes neither logins nor secrets. The move itself needs
      * none, since each node already has its image, but other nodes may need them later.
      */
-    private Map<String, RegistryLogin> logins(ImportPlan plan) {
+    private Map<String, RegistryLogin> collectLogins(ImportPlan plan) {
         Map<String, RegistryLogin> logins = new HashMap<>();
         plan.steps().stream().flatMap(step -> step.services().stream()).map(TargetCluster::registryOf).distinct()
                 .forEach(registry -> {
@@ -93,7 +93,7 @@ final class ImportRun {
                                 .ifPresent(login -> logins.put(registry, login));
                     }
                     if (!logins.containsKey(registry)) {
-                        plan.findings().note("nodes get no login for " + registry + "; if images there are private: '"
+                        plan.findings().addNote("nodes get no login for " + registry + "; if images there are private: '"
                                 + RegistryName.loginCommand(registry) + "', and --with-registry-auth");
                     }
                 });
@@ -101,7 +101,7 @@ final class ImportRun {
     }
 
     /** Prints the plan and its findings, and aborts the run if there are blockers. */
-    private void present(List<List<ServiceMove>> steps, PlanFindings findings) {
+    private void reportPlan(List<List<ServiceMove>> steps, PlanFindings findings) {
         boolean forced = invocation.flags().isSet("--force");
         invocation.out().append(ImportPlanText.of(swarm, steps, findings.notes(forced))).flush();
         List<String> blockers = findings.blockers(forced);
@@ -109,14 +109,14 @@ final class ImportRun {
         if (!blockers.isEmpty()) {
             throw new CommandException(ExitCode.FAILURE, "nothing was changed");
         }
-        if (steps.isEmpty() || onlyPlan) {
+        if (steps.isEmpty() || planOnly) {
             invocation.out().append(steps.isEmpty() ? "Nothing to move.\n" : "Nothing is in the way.\n");
         }
     }
 
-    private void carryOut(List<List<ServiceMove>> steps, IntConsumer step) {
-        try (InterruptHooks.Registration _ = invocation.environment().interrupts().before(() -> {
-            invocation.warn(List.of(AGAIN));
+    private void executeSteps(List<List<ServiceMove>> steps, IntConsumer step) {
+        try (InterruptHooks.Registration _ = invocation.environment().interrupts().register(() -> {
+            invocation.warn(List.of(RERUN_HINT));
             invocation.err().flush();
         })) {
             for (int i = 0; i < steps.size(); i++) {
@@ -126,25 +126,25 @@ final class ImportRun {
         }
     }
 
-    private void toMure(ImportStep step, Map<String, RegistryLogin> logins) {
+    private void moveToMure(ImportStep step, Map<String, RegistryLogin> logins) {
         try {
-            handover.toMure(step, logins);
+            executor.moveToMure(step, logins);
         } catch (StepFailedException e) {
             invocation.warn(List.of(e.getMessage()));
             invocation.err().flush();
-            toSwarm(step.moves());
+            moveToSwarm(step.moves());
             throw new CommandException(ExitCode.ROLLED_BACK, "this step was taken back; those before it stay in Mure");
         } catch (CommandException e) {
-            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, e.getMessage() + "; " + AGAIN);
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, e.getMessage() + "; " + RERUN_HINT);
         }
     }
 
-    private void toSwarm(List<ServiceMove> moves) {
+    private void moveToSwarm(List<ServiceMove> moves) {
         try {
-            handover.toSwarm(moves);
+            executor.moveToSwarm(moves);
         } catch (CommandException e) {
             throw new CommandException(ExitCode.ROLLBACK_FAILED,
-                    e.getMessage() + "; the way back goes on with: " + swarm.wayBack(moves.getFirst().service()));
+                    e.getMessage() + "; the way back goes on with: " + swarm.rollbackCommand(moves.getFirst().service()));
         }
     }
 }

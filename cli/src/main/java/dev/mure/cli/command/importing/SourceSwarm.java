@@ -37,13 +37,13 @@ import java.util.stream.Stream;
 final class SourceSwarm {
 
     /** Maximum time to retry a request. Swarm takes up to half a minute to elect a new leader. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
     /**
      * Matches the engine's messages for transient errors. The status does not identify them, because many permanent
      * errors are also 500.
      */
-    private static final Pattern PASSING =
+    private static final Pattern TRANSIENT_ERROR =
             Pattern.compile("out of sequence|leader|DeadlineExceeded|deadline exceeded|Unavailable");
     private static final int OK = 200;
 
@@ -60,7 +60,7 @@ final class SourceSwarm {
         requireManager();
         List<UnreadableService> unreadable = new ArrayList<>();
         List<SwarmService> services =
-                list("/services", json -> service(json, unreadable)).stream().flatMap(Optional::stream).toList();
+                getList("/services", json -> parseService(json, unreadable)).stream().flatMap(Optional::stream).toList();
         Map<String, SwarmNetwork> networks = new HashMap<>();
         // Fetch networks individually: the list contains the engine's local "host" network instead of the one that
         // services reference.
@@ -68,13 +68,13 @@ final class SourceSwarm {
                 services.stream().flatMap(service -> service.spec().getTask().getNetworksList().stream())
                         .map(NetworkAttachment::getTarget))
                 .forEach(target -> networks.computeIfAbsent(target,
-                        id -> one("/networks/" + encoded(id), SwarmNetwork::of)));
-        return new SwarmInventory(engine.toString(), list("/nodes", SwarmNode::of), services,
-                list("/tasks", SwarmTask::of).stream().collect(Collectors.groupingBy(SwarmTask::serviceId)), networks,
-                files("/configs"), files("/secrets"), List.copyOf(unreadable));
+                        id -> getObject("/networks/" + urlEncode(id), SwarmNetwork::of)));
+        return new SwarmInventory(engine.toString(), getList("/nodes", SwarmNode::of), services,
+                getList("/tasks", SwarmTask::of).stream().collect(Collectors.groupingBy(SwarmTask::serviceId)), networks,
+                listFiles("/configs"), listFiles("/secrets"), List.copyOf(unreadable));
     }
 
-    private static Optional<SwarmService> service(JsonObjectReader json, List<UnreadableService> unreadable)
+    private static Optional<SwarmService> parseService(JsonObjectReader json, List<UnreadableService> unreadable)
             throws InvalidFieldException {
         try {
             return Optional.of(new SwarmService(json));
@@ -85,42 +85,42 @@ final class SourceSwarm {
     }
 
     private void requireManager() {
-        if (one("/version", SourceSwarm::isMure)) {
+        if (getObject("/version", SourceSwarm::isMure)) {
             throw failure("is Mure itself: name the socket of Docker's engine, usually unix:///var/run/docker.sock");
         }
-        String trouble = one("/info", info -> switch (info.object("Swarm").text("LocalNodeState")) {
+        String problem = getObject("/info", info -> switch (info.object("Swarm").string("LocalNodeState")) {
             case "inactive", "" -> "is in no swarm: run this on a manager of the swarm";
             case "locked" -> "is locked: 'docker swarm unlock' comes first";
             default -> info.object("Swarm").isTrue("ControlAvailable")
                     ? ""
                     : "is a worker: run this on a manager of the swarm";
         });
-        if (!trouble.isEmpty()) {
-            throw failure(trouble);
+        if (!problem.isEmpty()) {
+            throw failure(problem);
         }
     }
 
     private static boolean isMure(JsonObjectReader version) throws InvalidFieldException {
         for (JsonObjectReader component : version.objects("Components")) {
-            if (component.text("Name").equals("Mure")) {
+            if (component.string("Name").equals("Mure")) {
                 return true;
             }
         }
-        return version.object("Platform").text("Name").equals("Mure");
+        return version.object("Platform").string("Name").equals("Mure");
     }
 
-    private Map<String, CreateFileRequest> files(String path) {
-        return list(path, SwarmResponses::file).stream()
+    private Map<String, CreateFileRequest> listFiles(String path) {
+        return getList(path, SwarmResponses::readFile).stream()
                 .collect(Collectors.toMap(CreateFileRequest::getName, file -> file));
     }
 
     /** Fetches the current version of the service. */
-    SwarmService current(SwarmService service) {
-        return one("/services/" + encoded(service.id()), SwarmService::new);
+    SwarmService refresh(SwarmService service) {
+        return getObject("/services/" + urlEncode(service.id()), SwarmService::new);
     }
 
     List<SwarmTask> tasksOf(SwarmService service) {
-        return list("/tasks?filters=" + encoded("{\"service\":[\"" + service.id() + "\"]}"), SwarmTask::of);
+        return getList("/tasks?filters=" + urlEncode("{\"service\":[\"" + service.id() + "\"]}"), SwarmTask::of);
     }
 
     /**
@@ -130,56 +130,56 @@ final class SourceSwarm {
      * @param change returns the new spec, or empty to leave the service unchanged
      */
     void update(SwarmService service, Function<SwarmService, Optional<String>> change) {
-        String _ = patiently(() -> {
-            SwarmService now = current(service);
-            return change.apply(now)
-                    .map(spec -> ask("POST", "/services/" + encoded(now.id()) + "/update?version=" + now.version(),
+        String _ = withRetries(() -> {
+            SwarmService current = refresh(service);
+            return change.apply(current)
+                    .map(spec -> send("POST", "/services/" + urlEncode(current.id()) + "/update?version=" + current.version(),
                             spec))
                     .orElse(new EngineClient.Answer(OK, ""));
         });
     }
 
-    private <T> T one(String path, Reader<T> reader) {
+    private <T> T getObject(String path, Reader<T> reader) {
         try {
-            return SwarmResponses.one(patiently(() -> ask("GET", path, "")), reader);
+            return SwarmResponses.parseObject(withRetries(() -> send("GET", path, "")), reader);
         } catch (InvalidFieldException e) {
-            throw unreadable(path, e);
+            throw malformedResponse(path, e);
         }
     }
 
-    private <T> List<T> list(String path, Reader<T> reader) {
+    private <T> List<T> getList(String path, Reader<T> reader) {
         try {
-            return SwarmResponses.list(patiently(() -> ask("GET", path, "")), reader);
+            return SwarmResponses.parseList(withRetries(() -> send("GET", path, "")), reader);
         } catch (InvalidFieldException e) {
-            throw unreadable(path, e);
+            throw malformedResponse(path, e);
         }
     }
 
-    private String patiently(Supplier<EngineClient.Answer> exchange) {
-        Deadline end = Deadline.in(TIMEOUT, time::nanoTime);
+    private String withRetries(Supplier<EngineClient.Answer> call) {
+        Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
         while (true) {
-            EngineClient.Answer answer = exchange.get();
-            if (answer.status() == OK) {
-                return answer.body();
+            EngineClient.Answer response = call.get();
+            if (response.status() == OK) {
+                return response.body();
             }
-            String message = message(answer);
-            if (end.isOver() || !PASSING.matcher(message).find()) {
+            String message = errorMessage(response);
+            if (deadline.isExpired() || !TRANSIENT_ERROR.matcher(message).find()) {
                 throw failure("says: " + message);
             }
-            time.pause(PAUSE);
+            time.sleep(RETRY_DELAY);
         }
     }
 
-    private static String message(EngineClient.Answer answer) {
-        String status = "HTTP status " + answer.status();
+    private static String errorMessage(EngineClient.Answer response) {
+        String status = "HTTP status " + response.status();
         try {
-            return SwarmResponses.one(answer.body(), error -> error.has("message") ? error.text("message") : status);
+            return SwarmResponses.parseObject(response.body(), error -> error.has("message") ? error.string("message") : status);
         } catch (InvalidFieldException e) {
             return status;
         }
     }
 
-    private EngineClient.Answer ask(String method, String path, String json) {
+    private EngineClient.Answer send(String method, String path, String json) {
         try {
             return EngineClient.ask(engine, method, path, json);
         } catch (IOException e) {
@@ -188,15 +188,15 @@ final class SourceSwarm {
         }
     }
 
-    private CommandException unreadable(String path, InvalidFieldException e) {
+    private CommandException malformedResponse(String path, InvalidFieldException e) {
         return failure("answers " + path + " with what can't be read: " + e.getMessage());
     }
 
-    private CommandException failure(String words) {
-        return new CommandException(ExitCode.FAILURE, engine + " " + words);
+    private CommandException failure(String message) {
+        return new CommandException(ExitCode.FAILURE, engine + " " + message);
     }
 
-    private static String encoded(String text) {
+    private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 }

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  *
  * @param swarm the inventory that the plan was built from
  */
-record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventory swarm, StepWaiter waiting) {
+record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swarm, StepWaiter waiter) {
 
     /**
      * Moves the services of a step to Mure.
@@ -35,45 +35,45 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
      * @param logins registry logins, by registry
      * @throws StepFailedException if the services must be rolled back
      */
-    void toMure(ImportStep step, Map<String, RegistryLogin> logins) {
+    void moveToMure(ImportStep step, Map<String, RegistryLogin> logins) {
         List<ServiceMove> moves = step.moves();
-        waiting.say("preparing containers in Mure");
+        waiter.report("preparing containers in Mure");
         prepare(step, logins);
 
-        waiting.say("stopping in the swarm");
-        List<ServiceMove> atWork = moves.stream().filter(move -> !move.finished()).toList();
-        atWork.forEach(move -> source.update(move.service(), now -> parking(move, now)));
-        waiting.forStopOf(moves).untilNo(() -> atWork.stream().map(ServiceMove::service)
-                .filter(service -> source.tasksOf(service).stream().anyMatch(task -> task.isAlive() || task.isWanted()))
+        waiter.report("stopping in the swarm");
+        List<ServiceMove> active = moves.stream().filter(move -> !move.finished()).toList();
+        active.forEach(move -> source.update(move.service(), current -> parkedSpec(move, current)));
+        waiter.withStopGracePeriod(moves).await(() -> active.stream().map(ServiceMove::service)
+                .filter(service -> source.tasksOf(service).stream().anyMatch(task -> task.isAlive() || task.shouldRun()))
                 .findFirst().map(service -> service.name() + ": its tasks in the swarm have not ended"));
 
-        waiting.say("starting in Mure");
-        destination.advance(moves, Arrival.Phase.STARTED);
-        waiting.untilNo(() -> missing(moves, Set.of(Progress.UP, Progress.GOOD)));
-        watch(moves);
-        destination.advance(moves, Arrival.Phase.DONE);
-        waiting.say("runs in Mure");
+        waiter.report("starting in Mure");
+        target.advance(moves, Arrival.Phase.STARTED);
+        waiter.await(() -> pendingReason(moves, Set.of(Progress.UP, Progress.GOOD)));
+        monitor(moves);
+        target.advance(moves, Arrival.Phase.DONE);
+        waiter.report("runs in Mure");
     }
 
     private void prepare(ImportStep step, Map<String, RegistryLogin> logins) {
-        if (!step.begun()) {
-            destination.remove(step.moves());
-            waiting.untilNo(() -> destination.importsOf(step.moves()).stream().findFirst().map(StepExecutor::ending));
+        if (!step.inProgress()) {
+            target.remove(step.moves());
+            waiter.await(() -> target.importsOf(step.moves()).stream().findFirst().map(StepExecutor::stillStoppingReason));
         }
         try {
-            destination.create(step, logins);
+            target.create(step, logins);
         } catch (ControlException e) {
             throw e.exitCode().equals(ExitCode.FAILURE) ? new StepFailedException(e.getMessage()) : e;
         }
-        waiting.untilNo(() -> missing(step.moves(), Set.of(Progress.UP, Progress.GOOD)));
+        waiter.await(() -> pendingReason(step.moves(), Set.of(Progress.UP, Progress.GOOD)));
     }
 
     /** Monitors the new tasks for as long as an update would, but no longer than the user's timeout. */
-    private void watch(List<ServiceMove> moves) {
+    private void monitor(List<ServiceMove> moves) {
         try {
-            waiting.untilNo(() -> missing(moves, Set.of(Progress.GOOD)));
+            waiter.await(() -> pendingReason(moves, Set.of(Progress.GOOD)));
         } catch (StepFailedException e) {
-            if (missing(moves, Set.of(Progress.UP, Progress.GOOD)).isPresent()) {
+            if (pendingReason(moves, Set.of(Progress.UP, Progress.GOOD)).isPresent()) {
                 throw e;
             }
         }
@@ -83,24 +83,24 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
      * Returns the spec that parks the service, or empty if it is already parked. Revalidates the service first, because
      * the plan may be minutes old.
      */
-    private Optional<String> parking(ServiceMove move, SwarmService now) {
-        if (now.isReturning()) {
-            throw new StepFailedException(now.name() + ": somebody takes it back");
+    private Optional<String> parkedSpec(ServiceMove move, SwarmService current) {
+        if (current.isReturning()) {
+            throw new StepFailedException(current.name() + ": somebody takes it back");
         }
-        if (now.isParked() && now.isStopped()) {
+        if (current.isParked() && current.isStopped()) {
             return Optional.empty();
         }
-        List<String> nodes = source.tasksOf(now).stream().filter(SwarmTask::isWanted)
+        List<String> nodes = source.tasksOf(current).stream().filter(SwarmTask::shouldRun)
                 .sorted(Comparator.comparingLong(SwarmTask::slot)).map(SwarmTask::nodeId).toList();
-        boolean elsewhere = now.spec().hasReplicated() && swarm.isBoundToNodes(now) && !nodes.equals(move.nodeIds());
-        if (elsewhere || !now.spec().equals(move.service().spec())) {
-            throw new StepFailedException(now.name() + ": has changed in the swarm since it was planned");
+        boolean relocated = current.spec().hasReplicated() && swarm.isBoundToNodes(current) && !nodes.equals(move.nodeIds());
+        if (relocated || !current.spec().equals(move.service().spec())) {
+            throw new StepFailedException(current.name() + ": has changed in the swarm since it was planned");
         }
-        return Optional.of(now.stopped(move.nodeIds(), false));
+        return Optional.of(current.stoppedSpec(move.nodeIds(), false));
     }
 
-    private Optional<String> missing(List<ServiceMove> moves, Set<Progress> enough) {
-        List<ImportView> views = destination.importsOf(moves).stream().filter(view -> !view.getRemoved()).toList();
+    private Optional<String> pendingReason(List<ServiceMove> moves, Set<Progress> accepted) {
+        List<ImportView> views = target.importsOf(moves).stream().filter(view -> !view.getRemoved()).toList();
         if (views.size() < moves.size()) {
             throw new StepFailedException("somebody has removed a service of this step from Mure");
         }
@@ -110,56 +110,56 @@ record StepExecutor(SourceSwarm source, TargetCluster destination, SwarmInventor
                         + view.getLastOutputList().stream().map("\n  | "::concat).collect(Collectors.joining()));
             }
         }
-        return views.stream().filter(view -> !enough.contains(view.getProgress())).findFirst()
+        return views.stream().filter(view -> !accepted.contains(view.getProgress())).findFirst()
                 .map(view -> view.getMessage().isEmpty()
                         ? view.getServiceName() + ": is being watched"
                         : view.getMessage());
     }
 
     /** Rolls services back to the swarm, from any phase of their import. */
-    void toSwarm(List<ServiceMove> moves) {
+    void moveToSwarm(List<ServiceMove> moves) {
         // Record the nodes in the swarm first, because Mure deletes the data locations together with the service.
         moves.forEach(move -> source.update(move.service(),
-                now -> now.isParked() && !now.isReturning()
-                        ? Optional.of(now.stopped(move.nodeIds(), true))
+                current -> current.isParked() && !current.isReturning()
+                        ? Optional.of(current.stoppedSpec(move.nodeIds(), true))
                         : Optional.empty()));
-        waiting.say("removing from Mure");
-        destination.remove(moves);
-        AtomicBoolean cleared = new AtomicBoolean();
-        waiting.forStopOf(moves).untilNo(() -> {
-            List<ImportView> left = destination.importsOf(moves);
-            if (left.isEmpty() && !cleared.getAndSet(true)) {
-                destination.removeNetworks(swarm.overlaysOf(ServiceMove.services(moves)));
+        waiter.report("removing from Mure");
+        target.remove(moves);
+        AtomicBoolean networksRemoved = new AtomicBoolean();
+        waiter.withStopGracePeriod(moves).await(() -> {
+            List<ImportView> remaining = target.importsOf(moves);
+            if (remaining.isEmpty() && !networksRemoved.getAndSet(true)) {
+                target.removeNetworks(swarm.overlaysOf(ServiceMove.services(moves)));
             }
             // A service whose tasks do not terminate must not keep the others from serving again.
-            List<String> missing = new ArrayList<>(left.stream().map(StepExecutor::ending).toList());
+            List<String> pendingReasons = new ArrayList<>(remaining.stream().map(StepExecutor::stillStoppingReason).toList());
             for (SwarmService service : ServiceMove.services(moves)) {
-                if (left.stream().noneMatch(view -> view.getArrival().getSwarmServiceId().equals(service.id()))) {
-                    source.update(service, now -> steer(now, missing));
+                if (remaining.stream().noneMatch(view -> view.getArrival().getSwarmServiceId().equals(service.id()))) {
+                    source.update(service, current -> restorePlacement(current, pendingReasons));
                 }
             }
-            return missing.stream().findFirst();
+            return pendingReasons.stream().findFirst();
         });
-        waiting.say("runs in the swarm");
+        waiter.report("runs in the swarm");
     }
 
-    private Optional<String> steer(SwarmService service, List<String> missing) {
+    private Optional<String> restorePlacement(SwarmService service, List<String> pendingReasons) {
         if (!service.isParked()) {
             return Optional.empty();
         }
-        return switch (PlacementRestorer.next(swarm, service, source.tasksOf(service))) {
+        return switch (PlacementRestorer.nextAction(swarm, service, source.tasksOf(service))) {
             case PlacementRestorer.Update(String spec) -> {
-                missing.add(service.name() + ": starts in the swarm");
+                pendingReasons.add(service.name() + ": starts in the swarm");
                 yield Optional.of(spec);
             }
             case PlacementRestorer.Wait(String reason) -> {
-                missing.add(reason);
+                pendingReasons.add(reason);
                 yield Optional.empty();
             }
         };
     }
 
-    private static String ending(ImportView view) {
+    private static String stillStoppingReason(ImportView view) {
         return view.getServiceName() + ": its tasks in Mure have not ended";
     }
 }

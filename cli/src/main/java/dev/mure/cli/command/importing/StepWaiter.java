@@ -13,13 +13,13 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Waits for one phase of a step and reports progress to the user. */
-record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
+record StepWaiter(Duration timeout, TimeSource time, PrintStream out) {
 
     /** Kept short, because services are down during some of these waits. */
-    private static final Duration PAUSE = Duration.ofMillis(100);
-    private static final Duration SILENCE = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
-    void say(String line) {
+    void report(String line) {
         try {
             out.append("  ").append(line).append('\n').flush();
         } catch (BrokenPipeException | CommandException e) {
@@ -28,11 +28,11 @@ record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
     }
 
     /** Returns a waiter whose timeout is extended by the longest stop grace period of these services. */
-    StepWaiter forStopOf(List<ServiceMove> moves) {
+    StepWaiter withStopGracePeriod(List<ServiceMove> moves) {
         long grace = moves.stream()
                 .mapToLong(move -> move.service().spec().getTask().getContainer().getStopGracePeriod().getSeconds())
                 .max().orElse(0);
-        return new StepWaiter(limit.plusSeconds(grace), time, out);
+        return new StepWaiter(timeout.plusSeconds(grace), time, out);
     }
 
     /**
@@ -40,20 +40,20 @@ record StepWaiter(Duration limit, TimeSource time, PrintStream out) {
      *
      * @throws StepFailedException if a reason remains at the timeout
      */
-    void untilNo(Supplier<Optional<String>> missing) {
-        Deadline end = Deadline.in(limit, time::nanoTime);
-        Deadline silence = Deadline.in(SILENCE, time::nanoTime);
-        String told = "";
-        for (Optional<String> reason = missing.get(); reason.isPresent(); reason = missing.get()) {
-            if (end.isOver()) {
-                throw new StepFailedException(reason.get() + " (after " + GoDuration.print(limit) + "; --timeout gives more time)");
+    void await(Supplier<Optional<String>> pendingReason) {
+        Deadline deadline = Deadline.after(timeout, time::nanoTime);
+        Deadline nextReport = Deadline.after(REPORT_INTERVAL, time::nanoTime);
+        String lastReported = "";
+        for (Optional<String> reason = pendingReason.get(); reason.isPresent(); reason = pendingReason.get()) {
+            if (deadline.isExpired()) {
+                throw new StepFailedException(reason.get() + " (after " + GoDuration.format(timeout) + "; --timeout gives more time)");
             }
-            if (silence.isOver() && !reason.get().equals(told)) {
-                told = reason.get();
-                silence = Deadline.in(SILENCE, time::nanoTime);
-                say("waiting: " + told);
+            if (nextReport.isExpired() && !reason.get().equals(lastReported)) {
+                lastReported = reason.get();
+                nextReport = Deadline.after(REPORT_INTERVAL, time::nanoTime);
+                report("waiting: " + lastReported);
             }
-            time.pause(PAUSE);
+            time.sleep(POLL_INTERVAL);
         }
     }
 }

@@ -72,20 +72,20 @@ final class TargetCluster {
         return new MureInventory(nodes,
                 imports().filter(view -> !view.getRemoved())
                         .collect(Collectors.toMap(view -> view.getArrival().getSwarmServiceId(), view -> view,
-                                (one, _) -> one)),
+                                (first, _) -> first)),
                 networks().map(NetworkView::getNetwork)
                         .collect(Collectors.toMap(NamedObject::getName, NamedObject::getNetwork)),
-                names(FileKind.FILE_KIND_CONFIG).filter(swarm.configs()::containsKey)
-                        .collect(Collectors.toMap(name -> name, this::content)),
-                names(FileKind.FILE_KIND_SECRET).collect(Collectors.toSet()));
+                fileNames(FileKind.FILE_KIND_CONFIG).filter(swarm.configs()::containsKey)
+                        .collect(Collectors.toMap(name -> name, this::configContent)),
+                fileNames(FileKind.FILE_KIND_SECRET).collect(Collectors.toSet()));
     }
 
-    private Stream<String> names(FileKind kind) {
+    private Stream<String> fileNames(FileKind kind) {
         return client.call(ListFilesRequest.newBuilder().setKind(kind).build(), ListFilesResponse.getDefaultInstance())
                 .getFilesList().stream().map(FileView::getName);
     }
 
-    private ByteString content(String config) {
+    private ByteString configContent(String config) {
         return client.call(
                 ListFilesRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG).addFiles(config).setWithData(true)
                         .build(),
@@ -98,10 +98,10 @@ final class TargetCluster {
     }
 
     private Stream<ImportView> imports() {
-        ListImportsResponse all =
+        ListImportsResponse response =
                 client.call(ListImportsRequest.getDefaultInstance(), ListImportsResponse.getDefaultInstance());
-        index = all.getIndex();
-        return all.getImportsList().stream();
+        index = response.getIndex();
+        return response.getImportsList().stream();
     }
 
     /** Returns the imports of these services, including removed services whose tasks have not terminated yet. */
@@ -111,16 +111,16 @@ final class TargetCluster {
     }
 
     /** Dry-runs the plan on the managers and adds their rejections and warnings to its findings. */
-    void tryOut(ImportPlan plan) {
+    void dryRun(ImportPlan plan) {
         for (ImportStep step : plan.steps()) {
-            PlanImportResponse tried = client.call(step.trial(plan.labels()), PlanImportResponse.getDefaultInstance());
-            tried.getRefusalsList().forEach(plan.findings()::obstacle);
-            tried.getWarningsList().forEach(plan.findings()::note);
+            PlanImportResponse response = client.call(step.dryRunRequest(plan.labelUpdates()), PlanImportResponse.getDefaultInstance());
+            response.getRefusalsList().forEach(plan.findings()::addError);
+            response.getWarningsList().forEach(plan.findings()::addNote);
         }
     }
 
-    void label(UpdateNodeRequest node) {
-        client.call(node.toBuilder().setRequest(request()).build(), UpdateNodeResponse.getDefaultInstance());
+    void labelNode(UpdateNodeRequest node) {
+        client.call(node.toBuilder().setRequest(newRequestId()).build(), UpdateNodeResponse.getDefaultInstance());
     }
 
     /**
@@ -130,15 +130,15 @@ final class TargetCluster {
      */
     void create(ImportStep step, Map<String, RegistryLogin> logins) {
         for (CreateNetworkRequest network : step.networks()) {
-            client.call(network.toBuilder().setRequest(request()).build(), CreateNetworkResponse.getDefaultInstance());
+            client.call(network.toBuilder().setRequest(newRequestId()).build(), CreateNetworkResponse.getDefaultInstance());
         }
         for (CreateFileRequest config : step.configs()) {
-            client.call(config.toBuilder().setRequest(request()).build(), CreateFileResponse.getDefaultInstance());
+            client.call(config.toBuilder().setRequest(newRequestId()).build(), CreateFileResponse.getDefaultInstance());
         }
         for (CreateServiceRequest service : step.services()) {
-            CreateServiceRequest.Builder creation = service.toBuilder().setRequest(request());
-            Optional.ofNullable(logins.get(registryOf(service))).ifPresent(creation::setRegistryLogin);
-            client.call(creation.build(), CreateServiceResponse.getDefaultInstance());
+            CreateServiceRequest.Builder builder = service.toBuilder().setRequest(newRequestId());
+            Optional.ofNullable(logins.get(registryOf(service))).ifPresent(builder::setRegistryLogin);
+            client.call(builder.build(), CreateServiceResponse.getDefaultInstance());
         }
     }
 
@@ -148,7 +148,7 @@ final class TargetCluster {
 
     void advance(List<ServiceMove> moves, Arrival.Phase phase) {
         client.call(
-                AdvanceImportRequest.newBuilder().addAllServiceIds(idsOf(moves)).setRequest(request()).setPhase(phase)
+                AdvanceImportRequest.newBuilder().addAllServiceIds(idsOf(moves)).setRequest(newRequestId()).setPhase(phase)
                         .build(),
                 AdvanceImportResponse.getDefaultInstance());
     }
@@ -156,7 +156,7 @@ final class TargetCluster {
     /** Removes the services, but not their volumes. */
     void remove(List<ServiceMove> moves) {
         for (String id : idsOf(moves)) {
-            client.call(RemoveServiceRequest.newBuilder().setRequest(request()).setService(id).build(),
+            client.call(RemoveServiceRequest.newBuilder().setRequest(newRequestId()).setService(id).build(),
                     RemoveServiceResponse.getDefaultInstance());
         }
     }
@@ -169,8 +169,8 @@ final class TargetCluster {
      * Removes the unused networks that an import created: network names are unique on an engine, and Swarm needs them
      * again.
      */
-    void removeNetworks(List<SwarmNetwork> ofSwarm) {
-        List<String> names = ofSwarm.stream().map(SwarmNetwork::name).toList();
+    void removeNetworks(List<SwarmNetwork> swarmNetworks) {
+        List<String> names = swarmNetworks.stream().map(SwarmNetwork::name).toList();
         networks().filter(view -> view.getServicesCount() == 0)
                 .map(NetworkView::getNetwork)
                 .filter(network -> names.contains(network.getName())
@@ -180,7 +180,7 @@ final class TargetCluster {
 
     private void remove(NamedObject network) {
         try {
-            client.call(RemoveNetworkRequest.newBuilder().setRequest(request()).setNetwork(network.getId()).build(),
+            client.call(RemoveNetworkRequest.newBuilder().setRequest(newRequestId()).setNetwork(network.getId()).build(),
                     RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
         } catch (ControlException e) {
             // Only warn: services that currently run nowhere must not wait for this.
@@ -188,7 +188,7 @@ final class TargetCluster {
         }
     }
 
-    private RequestId request() {
-        return invocation.newRequest(index);
+    private RequestId newRequestId() {
+        return invocation.newRequestId(index);
     }
 }

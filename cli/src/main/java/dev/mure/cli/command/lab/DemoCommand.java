@@ -12,7 +12,7 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.LabFailure;
@@ -28,7 +28,7 @@ import picocli.CommandLine.Model.CommandSpec;
  *
  * @param dispatcher runs the commands of the script
  */
-public record DemoCommand(CommandDispatcher program) implements Command {
+public record DemoCommand(CommandDispatcher dispatcher) implements Command {
     private static final String SCRIPT = "demo.lab";
 
     @Override
@@ -47,13 +47,13 @@ public record DemoCommand(CommandDispatcher program) implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         if (flags.isSet("--script") && flags.isSet("--keep")) {
-            throw new UsageErrors("--script starts no lab that --keep could keep: give one of them");
+            throw new CliUsageException("--script starts no lab that --keep could keep: give one of them");
         }
         CliEnvironment environment = invocation.environment();
         try {
-            String text = script(flags.isSet("--quick"));
+            String text = loadScript(flags.isSet("--quick"));
             if (flags.isSet("--script")) {
                 environment.out().append(text);
                 return ExitCode.OK;
@@ -61,14 +61,14 @@ public record DemoCommand(CommandDispatcher program) implements Command {
             Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandException(
                     ExitCode.FAILURE, "the demo starts managers and agents: start it with the launcher bin/mure"));
             NamedLab lab = new NamedLab("demo-" + ProcessHandle.current().pid(), false,
-                    environment.inside(environment.screen()));
-            LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), LabStart.USUAL, LabStart.USUAL, distribution);
-            say(lab, "Three managers and three agents are started, each a process of its own.");
+                    environment.nested(environment.screen()));
+            LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), LabStart.DEFAULT_COUNT, LabStart.DEFAULT_COUNT, distribution);
+            print(lab, "Three managers and three agents are started, each a process of its own.");
             if (flags.isSet("--keep")) {
-                showAndKeep(setup, lab, text, environment.interrupts());
+                runAndKeepLab(setup, lab, text, environment.interrupts());
             } else {
-                LabDaemon.keepDuring(setup, environment.interrupts(), () -> show(lab, text));
-                say(lab, "That was it: all is stopped and removed. 'mure demo --script' prints what was done.");
+                LabDaemon.runDuring(setup, environment.interrupts(), () -> runScript(lab, text));
+                print(lab, "That was it: all is stopped and removed. 'mure demo --script' prints what was done.");
             }
             return ExitCode.OK;
         } catch (IOException | UncheckedIOException | LabFailure e) {
@@ -76,7 +76,7 @@ public record DemoCommand(CommandDispatcher program) implements Command {
         }
     }
 
-    private static String script(boolean quick) throws IOException {
+    private static String loadScript(boolean quick) throws IOException {
         try (InputStream template = Objects.requireNonNull(DemoCommand.class.getResourceAsStream(SCRIPT))) {
             return new String(template.readAllBytes(), UTF_8)
                     .replace("@PORT@", Integer.toString(FreePorts.next()))
@@ -85,34 +85,34 @@ public record DemoCommand(CommandDispatcher program) implements Command {
         }
     }
 
-    private void show(NamedLab lab, String script) {
-        ScriptRun.run(LabScript.parse(SCRIPT, script), lab, program);
+    private void runScript(NamedLab lab, String script) {
+        ScriptRun.run(LabScript.parse(SCRIPT, script), lab, dispatcher);
     }
 
     /**
      * Runs the script in a background lab. An interrupt stops the lab; after a failure it keeps running, so that it can
      * be inspected.
      */
-    private void showAndKeep(LabDaemon.Setup setup, NamedLab lab, String script, InterruptHooks interrupts)
+    private void runAndKeepLab(LabDaemon.Setup setup, NamedLab lab, String script, InterruptHooks interrupts)
             throws IOException {
-        LabStart.inBackground(setup, interrupts);
-        String stop = "mure lab stop --name " + lab.name();
-        try (InterruptHooks.Registration _ = interrupts.before(() -> lab.ask(List.of(LabDaemon.STOP)))) {
-            lab.print(lab.ask(List.of(LabDaemon.WELCOME)));
-            show(lab, script);
+        LabStart.startDaemon(setup, interrupts);
+        String stopCommand = "mure lab stop --name " + lab.name();
+        try (InterruptHooks.Registration _ = interrupts.register(() -> lab.send(List.of(LabDaemon.STOP)))) {
+            lab.print(lab.send(List.of(LabDaemon.WELCOME)));
+            runScript(lab, script);
         } catch (CommandException e) {
-            throw new CommandException(ExitCode.FAILURE, e.getMessage() + "; the lab goes on until '" + stop + "'");
+            throw new CommandException(ExitCode.FAILURE, e.getMessage() + "; the lab goes on until '" + stopCommand + "'");
         }
-        say(lab, """
+        print(lab, """
                 The lab goes on. To talk to it, and to break it:
                     export MURE_HOST=%s
                     mure service ls
                     mure lab kill leader --name %s
                 To stop it:
-                    %s""".formatted(lab.ask(List.of(LabDaemon.HOSTS)).text(), lab.name(), stop));
+                    %s""".formatted(lab.send(List.of(LabDaemon.HOSTS)).text(), lab.name(), stopCommand));
     }
 
-    private static void say(NamedLab lab, String text) {
+    private static void print(NamedLab lab, String text) {
         lab.environment().out().append("\n" + text + "\n").flush();
     }
 }

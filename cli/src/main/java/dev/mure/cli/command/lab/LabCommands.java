@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@code lab} command group. */
 public final class LabCommands implements CommandGroup {
-    private final CommandDispatcher program;
+    private final CommandDispatcher dispatcher;
 
     /**
      * Creates the group.
      *
      * @param dispatcher runs the commands of scripts
      */
-    public LabCommands(CommandDispatcher program) {
-        this.program = program;
+    public LabCommands(CommandDispatcher dispatcher) {
+        this.dispatcher = dispatcher;
     }
 
     @Override
@@ -40,9 +40,9 @@ public final class LabCommands implements CommandGroup {
         return switch (name) {
             case "start" -> new LabStart();
             case "status" -> new LabStatus();
-            case "run" -> new LabRun(program);
+            case "run" -> new LabRun(dispatcher);
             case "stop" -> new LabStop();
-            default -> FaultAction.Kind.named(name).map(LabFault::new).orElse(null);
+            default -> FaultAction.Kind.fromVerb(name).map(LabFault::new).orElse(null);
         };
     }
 }

@@ -25,10 +25,10 @@ record LabFault(FaultAction.Kind kind) implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> words = Stream.concat(Stream.of(kind.verb()), invocation.flags().arguments().stream()).toList();
-        FaultAction _ = FaultAction.parse(words);
+        List<String> request = Stream.concat(Stream.of(kind.verb()), invocation.flags().arguments().stream()).toList();
+        FaultAction _ = FaultAction.parse(request);
         NamedLab lab = NamedLab.of(invocation);
-        lab.print(lab.ask(words));
+        lab.print(lab.send(request));
         return ExitCode.OK;
     }
 }

@@ -7,7 +7,7 @@ import dev.mure.cli.process.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure lab run}. */
-record LabRun(CommandDispatcher program) implements Command {
+record LabRun(CommandDispatcher dispatcher) implements Command {
     @Override
     public CommandSpec spec() {
         return NamedLab.command("SCRIPT|-", "Do a series of faults and commands, each at its time.", "",
@@ -24,7 +24,7 @@ record LabRun(CommandDispatcher program) implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         LabScript script = LabScript.read(invocation.flags().onlyArgument("SCRIPT"), invocation.in());
-        ScriptRun.run(script, NamedLab.of(invocation), program);
+        ScriptRun.run(script, NamedLab.of(invocation), dispatcher);
         return ExitCode.OK;
     }
 }

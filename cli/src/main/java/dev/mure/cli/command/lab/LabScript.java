@@ -2,7 +2,7 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.lab.fault.FaultAction;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.InvalidTextException;
 import dev.mure.docker.ShellWords;
 import dev.mure.node.TextFile;
@@ -31,16 +31,16 @@ record LabScript(List<Step> steps) {
 
     /** The action of one line. */
     sealed interface Action {
-        record Inflict(List<String> fault) implements Action {}
+        record InjectFault(List<String> fault) implements Action {}
 
-        record Look(boolean waits) implements Action {}
+        record ShowStatus(boolean await) implements Action {}
 
         record Say(String text) implements Action {}
 
-        record BeginLoad(int port) implements Action {}
+        record StartLoad(int port) implements Action {}
 
         /** A {@code mure} command, with its piped input and whether it is expected to fail. */
-        record Type(List<String> arguments, Optional<String> input, boolean fails) implements Action {}
+        record RunCommand(List<String> arguments, Optional<String> input, boolean expectFailure) implements Action {}
     }
 
     /**
@@ -51,16 +51,16 @@ record LabScript(List<Step> steps) {
      * @param delay the delay after the end of the previous step
      * @param text the line as typed, without its time
      */
-    record Step(String place, Duration at, Duration delay, String text, Action action) {}
+    record Step(String location, Duration notBefore, Duration delay, String text, Action action) {}
 
     static LabScript read(String file, InputStream standardInput) {
         try {
             return parse(file,
                     file.equals("-") ? TextFile.read(standardInput, TextFile.MAX_BYTES) : TextFile.read(Path.of(file)));
         } catch (NoSuchFileException e) {
-            throw new UsageErrors("no such script: " + file);
+            throw new CliUsageException("no such script: " + file);
         } catch (IOException | InvalidPathException e) {
-            throw new UsageErrors("cannot read " + file + ": " + e.getMessage());
+            throw new CliUsageException("cannot read " + file + ": " + e.getMessage());
         }
     }
 
@@ -71,94 +71,94 @@ record LabScript(List<Step> steps) {
             if (lines.get(i).isEmpty() || lines.get(i).startsWith("#")) {
                 continue;
             }
-            String place = file + ", line " + (i + 1);
+            String location = file + ", line " + (i + 1);
             try {
-                steps.add(step(place, lines.get(i),
-                        steps.isEmpty() ? Duration.ZERO : steps.getLast().at));
+                steps.add(parseStep(location, lines.get(i),
+                        steps.isEmpty() ? Duration.ZERO : steps.getLast().notBefore));
             } catch (InvalidTextException e) {
-                throw new UsageErrors(place + ": expected " + e.expected());
-            } catch (UsageErrors e) {
-                throw new UsageErrors(place + ": " + e.getMessage());
+                throw new CliUsageException(location + ": expected " + e.expected());
+            } catch (CliUsageException e) {
+                throw new CliUsageException(location + ": " + e.getMessage());
             }
         }
         if (steps.isEmpty()) {
-            throw new UsageErrors(file + " has no steps");
+            throw new CliUsageException(file + " has no steps");
         }
         return new LabScript(steps);
     }
 
-    private static Step step(String place, String line, Duration before) {
+    private static Step parseStep(String location, String line, Duration previousStart) {
         MatchResult parts = LINE.matcher(line).results().findFirst().orElseThrow();
         String time = Objects.requireNonNullElse(parts.group(1), "+0s");
         String text = parts.group(2);
         boolean relative = time.startsWith("+");
-        Duration at = relative ? before : time(time);
-        if (at.compareTo(before) < 0) {
-            throw new UsageErrors(time + " is before the line above: times count from the script's beginning,"
+        Duration notBefore = relative ? previousStart : parseTime(time);
+        if (notBefore.compareTo(previousStart) < 0) {
+            throw new CliUsageException(time + " is before the line above: times count from the script's beginning,"
                     + " or with a + from that line");
         }
-        return new Step(place, at, relative ? time(time.substring(1)) : Duration.ZERO, text, action(text));
+        return new Step(location, notBefore, relative ? parseTime(time.substring(1)) : Duration.ZERO, text, parseAction(text));
     }
 
-    private static Action action(String text) {
+    private static Action parseAction(String text) {
         Matcher say = SAY.matcher(text);
         if (say.matches()) {
             return new Action.Say(say.group(1));
         }
-        List<String> words = ShellWords.split(text);
-        if (words.isEmpty()) {
-            throw new UsageErrors("expected a command after the time");
+        List<String> tokens = ShellWords.split(text);
+        if (tokens.isEmpty()) {
+            throw new CliUsageException("expected a command after the time");
         }
-        return switch (words.getFirst()) {
-            case "mure", "echo" -> command(words, false);
-            case "!" -> command(words.subList(1, words.size()), true);
-            case "load" -> load(words);
+        return switch (tokens.getFirst()) {
+            case "mure", "echo" -> parseCommand(tokens, false);
+            case "!" -> parseCommand(tokens.subList(1, tokens.size()), true);
+            case "load" -> parseLoad(tokens);
             case "status" -> {
-                if (words.size() > 1 && !words.equals(List.of("status", "--wait"))) {
-                    throw new UsageErrors("expected 'status' or 'status --wait'");
+                if (tokens.size() > 1 && !tokens.equals(List.of("status", "--wait"))) {
+                    throw new CliUsageException("expected 'status' or 'status --wait'");
                 }
-                yield new Action.Look(words.size() > 1);
+                yield new Action.ShowStatus(tokens.size() > 1);
             }
-            case "start", "stop", "run" -> throw new UsageErrors(
-                    "'" + words.getFirst() + "' can't be in a script, which works on a lab that runs");
+            case "start", "stop", "run" -> throw new CliUsageException(
+                    "'" + tokens.getFirst() + "' can't be in a script, which works on a lab that runs");
             default -> {
-                FaultAction _ = FaultAction.parse(words);
-                yield new Action.Inflict(words);
+                FaultAction _ = FaultAction.parse(tokens);
+                yield new Action.InjectFault(tokens);
             }
         };
     }
 
-    private static Action command(List<String> line, boolean fails) {
+    private static Action parseCommand(List<String> line, boolean expectFailure) {
         boolean piped = line.indexOf("echo") == 0;
         int pipe = piped ? line.indexOf("|") : -1;
         if (piped && pipe < 0) {
-            throw new UsageErrors("expected 'echo TEXT | mure COMMAND'; to print something, write 'say TEXT'");
+            throw new CliUsageException("expected 'echo TEXT | mure COMMAND'; to print something, write 'say TEXT'");
         }
-        List<String> words = line.subList(pipe + 1, line.size());
-        if (words.size() < 2 || !words.getFirst().equals("mure") || words.get(1).equals("lab")
-                || words.get(1).startsWith("-")) {
-            throw new UsageErrors(
+        List<String> tokens = line.subList(pipe + 1, line.size());
+        if (tokens.size() < 2 || !tokens.getFirst().equals("mure") || tokens.get(1).equals("lab")
+                || tokens.get(1).startsWith("-")) {
+            throw new CliUsageException(
                     "expected a command for the lab's cluster, such as 'mure service ls'; faults stand without 'mure lab'");
         }
-        return new Action.Type(words.subList(1, words.size()),
-                piped ? Optional.of(echoed(line.subList(1, pipe))) : Optional.empty(), fails);
+        return new Action.RunCommand(tokens.subList(1, tokens.size()),
+                piped ? Optional.of(echoOutput(line.subList(1, pipe))) : Optional.empty(), expectFailure);
     }
 
-    private static String echoed(List<String> arguments) {
+    private static String echoOutput(List<String> arguments) {
         return arguments.indexOf("-n") == 0
                 ? String.join(" ", arguments.subList(1, arguments.size()))
                 : String.join(" ", arguments) + "\n";
     }
 
-    private static Action load(List<String> words) {
-        int port = words.size() == 2 && words.get(1).matches("[0-9]{1,5}") ? Integer.parseInt(words.get(1)) : 0;
+    private static Action parseLoad(List<String> tokens) {
+        int port = tokens.size() == 2 && tokens.get(1).matches("[0-9]{1,5}") ? Integer.parseInt(tokens.get(1)) : 0;
         if (port < 1 || port > MAX_PORT) {
-            throw new UsageErrors("expected 'load PORT' with a published port, such as 'load 8080'");
+            throw new CliUsageException("expected 'load PORT' with a published port, such as 'load 8080'");
         }
-        return new Action.BeginLoad(port);
+        return new Action.StartLoad(port);
     }
 
-    private static Duration time(String text) {
+    private static Duration parseTime(String text) {
         try {
             return GoDuration.parse(text);
         } catch (IllegalArgumentException e) {

@@ -22,9 +22,9 @@ final class LabStart implements Command {
      * Hidden flag that makes the process the background daemon, which prints {@link #READY} or an error, and nothing
      * after that.
      */
-    private static final String KEEPER = "--keeper";
+    private static final String DAEMON_FLAG = "--keeper";
     private static final String READY = "ready";
-    static final int USUAL = 3;
+    static final int DEFAULT_COUNT = 3;
 
     @Override
     public CommandSpec spec() {
@@ -33,32 +33,32 @@ final class LabStart implements Command {
                 .value("--managers", "N", "How many managers, 1 to " + Lab.MOST_MANAGERS + " (default 3).")
                 .value("--agents", "N", "How many agents, 0 to " + Lab.MOST_AGENTS + " (default 3).")
                 .flag("--foreground", "Do not return: the lab ends with this process, or with the one that started it.")
-                .unlisted(KEEPER, false)
+                .hidden(DAEMON_FLAG, false)
                 .build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         NamedLab lab = NamedLab.of(invocation);
-        int managers = count(flags, "--managers", 1, Lab.MOST_MANAGERS);
-        int agents = count(flags, "--agents", 0, Lab.MOST_AGENTS);
+        int managers = parseCount(flags, "--managers", 1, Lab.MOST_MANAGERS);
+        int agents = parseCount(flags, "--agents", 0, Lab.MOST_AGENTS);
         Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                 "a lab has managers and agents: start it with the launcher bin/mure"));
         LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), managers, agents, distribution);
         InterruptHooks interrupts = invocation.environment().interrupts();
         try {
-            if (flags.isSet(KEEPER)) {
+            if (flags.isSet(DAEMON_FLAG)) {
                 // If the waiting parent has exited, this write fails, which stops the lab.
-                LabDaemon.keep(setup, interrupts,
+                LabDaemon.run(setup, interrupts,
                         _ -> invocation.out().append(READY + "\n").flush());
             } else if (flags.isSet("--foreground")) {
-                interruptWithoutParent(Thread.currentThread());
-                LabDaemon.keep(setup, interrupts, lab::print);
+                interruptOnParentExit(Thread.currentThread());
+                LabDaemon.run(setup, interrupts, lab::print);
             } else {
-                inBackground(setup, interrupts);
-                lab.print(lab.ask(List.of(LabDaemon.WELCOME)));
+                startDaemon(setup, interrupts);
+                lab.print(lab.send(List.of(LabDaemon.WELCOME)));
             }
             return ExitCode.OK;
         } catch (IOException | UncheckedIOException | LabFailure e) {
@@ -69,19 +69,19 @@ final class LabStart implements Command {
         }
     }
 
-    private static int count(Flags flags, String name, int least, int most) {
+    private static int parseCount(Flags flags, String name, int min, int max) {
         String text = flags.value(name);
         if (text == null) {
-            return USUAL;
+            return DEFAULT_COUNT;
         }
         int count = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : -1;
-        if (count < least || count > most) {
-            throw Flags.invalid(name, text, "a whole number from " + least + " to " + most);
+        if (count < min || count > max) {
+            throw Flags.invalid(name, text, "a whole number from " + min + " to " + max);
         }
         return count;
     }
 
-    private static void interruptWithoutParent(Thread thread) {
+    private static void interruptOnParentExit(Thread thread) {
         ProcessHandle.current().parent().ifPresent(parent -> {
             var _ = parent.onExit().thenRun(thread::interrupt);
         });
@@ -91,14 +91,14 @@ final class LabStart implements Command {
      * Starts the daemon in the background and returns when the lab is ready. Needs no timeout, because each of the
      * daemon's own waits has one.
      */
-    static void inBackground(LabDaemon.Setup setup, InterruptHooks interrupts) throws IOException {
-        Process keeper = new ProcessBuilder("setsid", setup.distribution().launcher().toString(), "lab", "start",
-                KEEPER, "--name=" + setup.name(), "--managers=" + setup.managers(), "--agents=" + setup.agents())
+    static void startDaemon(LabDaemon.Setup setup, InterruptHooks interrupts) throws IOException {
+        Process daemon = new ProcessBuilder("setsid", setup.distribution().launcher().toString(), "lab", "start",
+                DAEMON_FLAG, "--name=" + setup.name(), "--managers=" + setup.managers(), "--agents=" + setup.agents())
                 .redirectErrorStream(true).start();
-        try (InterruptHooks.Registration _ = interrupts.before(keeper::destroy);
-                BufferedReader said = keeper.inputReader()) {
+        try (InterruptHooks.Registration _ = interrupts.register(daemon::destroy);
+                BufferedReader output = daemon.inputReader()) {
             String failure = "the lab was killed while it started";
-            for (String line = said.readLine(); !READY.equals(line); line = said.readLine()) {
+            for (String line = output.readLine(); !READY.equals(line); line = output.readLine()) {
                 if (line == null) {
                     throw new CommandException(ExitCode.FAILURE, failure);
                 }

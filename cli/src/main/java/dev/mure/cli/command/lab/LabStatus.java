@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure lab status}. */
 final class LabStatus implements Command {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration PAUSE = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     @Override
     public CommandSpec spec() {
@@ -26,22 +26,22 @@ final class LabStatus implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        invocation.flags().noArguments();
+        invocation.flags().requireNoArguments();
         show(NamedLab.of(invocation), invocation.flags().isSet("--wait"));
         return ExitCode.OK;
     }
 
     static void show(NamedLab lab, boolean wait) {
         TimeSource time = lab.environment().time();
-        Deadline deadline = Deadline.in(TIMEOUT, time::nanoTime);
-        LabResponse status = lab.ask(List.of(LabDaemon.STATUS));
-        while (wait && !status.unseen().isEmpty() && !deadline.isOver()) {
-            time.pause(PAUSE);
-            status = lab.ask(List.of(LabDaemon.STATUS));
+        Deadline deadline = Deadline.after(TIMEOUT, time::nanoTime);
+        LabResponse status = lab.send(List.of(LabDaemon.STATUS));
+        while (wait && !status.unmetExpectation().isEmpty() && !deadline.isExpired()) {
+            time.sleep(POLL_INTERVAL);
+            status = lab.send(List.of(LabDaemon.STATUS));
         }
         lab.print(status);
-        if (wait && !status.unseen().isEmpty()) {
-            throw new CommandException(ExitCode.FAILURE, "not seen within a minute: " + status.unseen());
+        if (wait && !status.unmetExpectation().isEmpty()) {
+            throw new CommandException(ExitCode.FAILURE, "not seen within a minute: " + status.unmetExpectation());
         }
     }
 }

@@ -20,9 +20,9 @@ final class LabStop implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        invocation.flags().noArguments();
+        invocation.flags().requireNoArguments();
         NamedLab lab = NamedLab.of(invocation);
-        lab.print(LabSocket.find(lab.name()).isEmpty() ? LabReport.stopped(false) : lab.ask(List.of(LabDaemon.STOP)));
+        lab.print(LabSocket.find(lab.name()).isEmpty() ? LabReport.stopped(false) : lab.send(List.of(LabDaemon.STOP)));
         return ExitCode.OK;
     }
 }

@@ -18,27 +18,27 @@ import java.util.concurrent.TimeUnit;
 
 /** Continuously sends HTTP requests to a published port, each on a new connection, and counts those that fail. */
 final class LoadGenerator {
-    private static final Duration PAUSE = Duration.ofMillis(10);
-    private static final Duration USUAL_LIMIT = Duration.ofSeconds(30);
+    private static final Duration REQUEST_INTERVAL = Duration.ofMillis(10);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
     private static final byte[] REQUEST =
             "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".getBytes(US_ASCII);
-    private static final String STATUS_BEGIN = "HTTP/1.1 200";
+    private static final String STATUS_LINE_PREFIX = "HTTP/1.1 200";
 
     private final int port;
-    private final Duration limit;
-    private final Thread thread = Thread.ofPlatform().daemon().name("mure-load").unstarted(this::send);
-    private volatile boolean ended;
+    private final Duration timeout;
+    private final Thread thread = Thread.ofPlatform().daemon().name("mure-load").unstarted(this::sendUntilStopped);
+    private volatile boolean stopped;
     private int sent;
-    private int lost;
-    private String firstLoss = "";
+    private int failed;
+    private String firstError = "";
 
-    private LoadGenerator(int port, Duration limit) {
+    private LoadGenerator(int port, Duration timeout) {
         this.port = port;
-        this.limit = limit;
+        this.timeout = timeout;
     }
 
-    static LoadGenerator begin(int port) {
-        return begin(port, USUAL_LIMIT);
+    static LoadGenerator start(int port) {
+        return start(port, DEFAULT_TIMEOUT);
     }
 
     /**
@@ -46,45 +46,45 @@ final class LoadGenerator {
      *
      * @param timeout the maximum time for one request, until the end of its response
      */
-    static LoadGenerator begin(int port, Duration limit) {
-        LoadGenerator load = new LoadGenerator(port, limit);
+    static LoadGenerator start(int port, Duration timeout) {
+        LoadGenerator load = new LoadGenerator(port, timeout);
         load.thread.start();
         return load;
     }
 
-    private void send() {
+    private void sendUntilStopped() {
         do {
-            count(request());
-            TimeSource.SYSTEM.pause(PAUSE);
-        } while (!ended);
+            recordResult(sendRequest());
+            TimeSource.SYSTEM.sleep(REQUEST_INTERVAL);
+        } while (!stopped);
     }
 
     /**
      * Sends one request and returns its error, if any. The nodes of one host share the port: the first agent to listen
      * serves it for all.
      */
-    private Optional<String> request() {
+    private Optional<String> sendRequest() {
         Socket socket = new Socket();
         // A socket timeout would apply to each read, and so let a response last forever.
-        CompletableFuture<Void> answered =
-                new CompletableFuture<Void>().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
-        var _ = answered.whenComplete((_, _) -> close(socket));
+        CompletableFuture<Void> completion =
+                new CompletableFuture<Void>().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = completion.whenComplete((_, _) -> close(socket));
         try {
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
             socket.getOutputStream().write(REQUEST);
-            InputStream answer = socket.getInputStream();
-            String status = new String(answer.readNBytes(STATUS_BEGIN.length()), US_ASCII);
-            answer.transferTo(OutputStream.nullOutputStream());
+            InputStream response = socket.getInputStream();
+            String status = new String(response.readNBytes(STATUS_LINE_PREFIX.length()), US_ASCII);
+            response.transferTo(OutputStream.nullOutputStream());
             if (!status.matches("HTTP/1\\.[01] [0-9]{3}")) {
                 return Optional.of("no answer in HTTP");
             }
             return status.matches(".* [23]..") ? Optional.empty() : Optional.of(status);
         } catch (IOException e) {
-            return Optional.of(answered.isDone()
-                    ? "no whole answer within " + GoDuration.print(limit)
+            return Optional.of(completion.isDone()
+                    ? "no whole answer within " + GoDuration.format(timeout)
                     : String.valueOf(e.getMessage()));
         } finally {
-            answered.complete(null);
+            completion.complete(null);
         }
     }
 
@@ -96,16 +96,16 @@ final class LoadGenerator {
         }
     }
 
-    private synchronized void count(Optional<String> trouble) {
+    private synchronized void recordResult(Optional<String> error) {
         sent++;
-        if (trouble.isPresent() && lost++ == 0) {
-            firstLoss = trouble.get();
+        if (error.isPresent() && failed++ == 0) {
+            firstError = error.get();
         }
     }
 
     /** Waits for the request in flight, stops, and returns a summary of the results. */
-    String end() {
-        ended = true;
+    String stop() {
+        stopped = true;
         try {
             thread.join();
         } catch (InterruptedException e) {
@@ -116,6 +116,6 @@ final class LoadGenerator {
 
     private synchronized String summary() {
         return sent + " requests were sent to port " + port + " meanwhile, one after the other; "
-                + (lost == 0 ? "all were answered." : lost + " were not (" + firstLoss + ").");
+                + (failed == 0 ? "all were answered." : failed + " were not (" + firstError + ").");
     }
 }

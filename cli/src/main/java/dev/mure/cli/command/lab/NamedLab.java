@@ -13,12 +13,12 @@ import java.util.Objects;
 
 /** The lab that a command addresses, and the output format for its responses. */
 record NamedLab(String name, boolean json, CliEnvironment environment) {
-    private static final String DEFAULT = "default";
+    private static final String DEFAULT_NAME = "default";
 
     /** Starts a command spec with the flags that all lab commands share. */
     static FlagSpecs command(String arguments, String... description) {
         return FlagSpecs.command(("[OPTIONS] " + arguments).strip(), description)
-                .value("--name", "NAME", "Which of your labs. Default: $MURE_LAB, else '" + DEFAULT + "'.")
+                .value("--name", "NAME", "Which of your labs. Default: $MURE_LAB, else '" + DEFAULT_NAME + "'.")
                 .flag("--json", "Answer with a line of JSON.");
     }
 
@@ -26,22 +26,22 @@ record NamedLab(String name, boolean json, CliEnvironment environment) {
         String flag = invocation.flags().value("--name");
         String name = flag != null
                 ? flag
-                : Objects.requireNonNullElse(invocation.environment().variable("MURE_LAB"), DEFAULT);
+                : Objects.requireNonNullElse(invocation.environment().variable("MURE_LAB"), DEFAULT_NAME);
         if (!name.matches("\\w[\\w-]{0,39}")) {
             throw Flags.invalid(flag != null ? "--name" : "MURE_LAB", name, "up to 40 letters, digits, '_' and '-'");
         }
         return new NamedLab(name, invocation.flags().isSet("--json"), invocation.environment());
     }
 
-    LabResponse ask(List<String> order) {
+    LabResponse send(List<String> request) {
         return LabSocket.find(name).stream().findFirst()
-                .orElseThrow(() -> new CommandException(ExitCode.UNREACHABLE, name.equals(DEFAULT)
+                .orElseThrow(() -> new CommandException(ExitCode.UNREACHABLE, name.equals(DEFAULT_NAME)
                         ? "you have no lab: start one with 'mure lab start'"
                         : "you have no lab '" + name + "': start it with 'mure lab start --name " + name + "'"))
-                .ask(order);
+                .send(request);
     }
 
-    void print(LabResponse answer) {
-        environment.out().append(json ? answer.json() : answer.text()).flush();
+    void print(LabResponse response) {
+        environment.out().append(json ? response.json() : response.text()).flush();
     }
 }

@@ -26,24 +26,24 @@ final class ScriptRun {
     private static final Set<ExitCode> NEVER_EXPECTED = Set.of(ExitCode.OK, ExitCode.WRONG_USAGE, ExitCode.BUG);
 
     private final NamedLab lab;
-    private final CommandDispatcher program;
+    private final CommandDispatcher dispatcher;
     private final CliEnvironment environment;
     private final Map<Integer, LoadGenerator> loads = new LinkedHashMap<>();
 
-    private ScriptRun(NamedLab lab, CommandDispatcher program) {
+    private ScriptRun(NamedLab lab, CommandDispatcher dispatcher) {
         this.lab = lab;
-        this.program = program;
+        this.dispatcher = dispatcher;
         this.environment = environmentIn(lab);
     }
 
     /** Runs the script, and throws at the first step that fails. */
-    static void run(LabScript script, NamedLab lab, CommandDispatcher program) {
-        ScriptRun run = new ScriptRun(lab, program);
+    static void run(LabScript script, NamedLab lab, CommandDispatcher dispatcher) {
+        ScriptRun run = new ScriptRun(lab, dispatcher);
         run.checkFaults(script.steps());
         try {
-            run.take(script.steps());
+            run.execute(script.steps());
         } finally {
-            run.loads.values().forEach(load -> run.print("\n" + load.end()));
+            run.loads.values().forEach(load -> run.print("\n" + load.stop()));
         }
     }
 
@@ -52,51 +52,51 @@ final class ScriptRun {
      * responses.
      */
     private static CliEnvironment environmentIn(NamedLab lab) {
-        CliEnvironment own =
-                lab.environment().with("MURE_HOST", lab.ask(List.of(LabDaemon.HOSTS)).text()).with("MURE_CONTEXT", "");
+        CliEnvironment base =
+                lab.environment().withVariable("MURE_HOST", lab.send(List.of(LabDaemon.HOSTS)).text()).withVariable("MURE_CONTEXT", "");
         return lab.json()
-                ? new CliEnvironment(own.in(), own.err(), own.err(), own.variables(), own.time(), own.ids(), Screen.NONE,
-                        own.interrupts())
-                : own;
+                ? new CliEnvironment(base.in(), base.err(), base.err(), base.variables(), base.time(), base.ids(), Screen.NONE,
+                        base.interrupts())
+                : base;
     }
 
     private void checkFaults(List<Step> steps) {
         Set<List<String>> checked = new HashSet<>();
         for (Step step : steps) {
-            if (step.action() instanceof Action.Inflict(List<String> fault) && checked.add(fault)) {
-                at(step, () -> lab.ask(Stream.concat(Stream.of(LabDaemon.CHECK), fault.stream()).toList()));
+            if (step.action() instanceof Action.InjectFault(List<String> fault) && checked.add(fault)) {
+                withLocation(step, () -> lab.send(Stream.concat(Stream.of(LabDaemon.CHECK), fault.stream()).toList()));
             }
         }
     }
 
-    private void take(List<Step> steps) {
+    private void execute(List<Step> steps) {
         TimeSource time = environment.time();
-        long begun = time.nanoTime();
+        long startNanos = time.nanoTime();
         for (Step step : steps) {
-            time.pause(step.delay());
-            time.pause(step.at().minusNanos(time.nanoTime() - begun));
+            time.sleep(step.delay());
+            time.sleep(step.notBefore().minusNanos(time.nanoTime() - startNanos));
             if (!(step.action() instanceof Action.Say)) {
-                print(String.format(Locale.ROOT, "[%.1fs] %s", (time.nanoTime() - begun) / 1e9, step.text()));
+                print(String.format(Locale.ROOT, "[%.1fs] %s", (time.nanoTime() - startNanos) / 1e9, step.text()));
             }
-            at(step, () -> take(step.action()));
+            withLocation(step, () -> execute(step.action()));
         }
     }
 
-    private void take(Action action) {
+    private void execute(Action action) {
         switch (action) {
-            case Action.Inflict(List<String> fault) -> lab.print(lab.ask(fault));
-            case Action.Look(boolean waits) -> LabStatus.show(lab, waits);
+            case Action.InjectFault(List<String> fault) -> lab.print(lab.send(fault));
+            case Action.ShowStatus(boolean await) -> LabStatus.show(lab, await);
             case Action.Say(String text) -> print("\n" + text);
-            case Action.BeginLoad(int port) -> loads.computeIfAbsent(port, LoadGenerator::begin);
-            case Action.Type command -> type(command);
+            case Action.StartLoad(int port) -> loads.computeIfAbsent(port, LoadGenerator::start);
+            case Action.RunCommand command -> runCommand(command);
         }
     }
 
-    private void type(Action.Type command) {
+    private void runCommand(Action.RunCommand command) {
         CliEnvironment piped = command.input()
-                .map(text -> environment.reading(new ByteArrayInputStream(text.getBytes(UTF_8)))).orElse(environment);
-        ExitCode exitCode = program.run(piped, command.arguments().toArray(String[]::new));
-        if (command.fails() ? NEVER_EXPECTED.contains(exitCode) : exitCode != ExitCode.OK) {
+                .map(text -> environment.withInput(new ByteArrayInputStream(text.getBytes(UTF_8)))).orElse(environment);
+        ExitCode exitCode = dispatcher.run(piped, command.arguments().toArray(String[]::new));
+        if (command.expectFailure() ? NEVER_EXPECTED.contains(exitCode) : exitCode != ExitCode.OK) {
             throw exitCode == ExitCode.OK
                     ? new CommandException(ExitCode.FAILURE, "the command succeeded, and '!' says that it fails")
                     : new CommandException(exitCode, "the command ended with " + exitCode);
@@ -107,11 +107,11 @@ final class ScriptRun {
         environment.out().append(line).append('\n').flush();
     }
 
-    private static void at(Step step, Runnable action) {
+    private static void withLocation(Step step, Runnable action) {
         try {
             action.run();
         } catch (CommandException e) {
-            throw new CommandException(e.exitCode(), step.place() + ": " + e.getMessage());
+            throw new CommandException(e.exitCode(), step.location() + ": " + e.getMessage());
         }
     }
 }

@@ -13,14 +13,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** The help content of a command, independent of the output format. */
-record CommandDescription(CommandLine line) {
+record CommandDescription(CommandLine commandLine) {
 
     /** Returns the full name, such as {@code mure service create}. */
     String name() {
         return spec().qualifiedName(" ");
     }
 
-    String word() {
+    String simpleName() {
         return spec().name();
     }
 
@@ -70,18 +70,18 @@ record CommandDescription(CommandLine line) {
         return spec().usageMessage().exitCodeList();
     }
 
-    List<CommandDescription> commands() {
-        return new LinkedHashSet<>(line.getSubcommands().values()).stream().map(CommandDescription::new).toList();
+    List<CommandDescription> subcommands() {
+        return new LinkedHashSet<>(commandLine.getSubcommands().values()).stream().map(CommandDescription::new).toList();
     }
 
     /** Returns all subcommands recursively, each before its own subcommands. */
     List<CommandDescription> descendants() {
-        return commands().stream()
+        return subcommands().stream()
                 .flatMap(command -> Stream.concat(Stream.of(command), command.descendants().stream())).toList();
     }
 
     private CommandSpec spec() {
-        return line.getCommandSpec();
+        return commandLine.getCommandSpec();
     }
 
     private static List<String> lines(String... texts) {

@@ -47,7 +47,7 @@ final class EnvironmentReference {
                             "The JDK to run on, 25 or newer. Default: the runtime of the package, else"
                                     + " the first that fits of $JAVA_HOME, the PATH and the usual directories.")));
 
-    static final List<Glossary> PLACES = List.of(
+    static final List<Glossary> FILES_AND_PORTS = List.of(
             new Glossary("Files", "Path",
                     new Entry("/var/lib/mure",
                             "The data directory: who this node is, and a manager's state. Belongs to the"
@@ -99,15 +99,15 @@ final class EnvironmentReference {
 
     /** Returns the exit codes of the client commands, and of each command that defines its own. */
     static List<Glossary> exitCodes(CommandDescription root) {
-        List<Glossary> all = new ArrayList<>();
-        all.add(new Glossary("Commands", "Code", ExitCode.all().stream()
-                .map(code -> new Entry(Integer.toString(code.number()), code.meaning())).toList()));
-        for (CommandDescription program : root.commands()) {
-            if (!program.exitCodes().isEmpty()) {
-                all.add(new Glossary(program.name(), "Code", program.exitCodes().entrySet().stream()
+        List<Glossary> glossaries = new ArrayList<>();
+        glossaries.add(new Glossary("Commands", "Code", ExitCode.all().stream()
+                .map(code -> new Entry(Integer.toString(code.number()), code.description())).toList()));
+        for (CommandDescription command : root.subcommands()) {
+            if (!command.exitCodes().isEmpty()) {
+                glossaries.add(new Glossary(command.name(), "Code", command.exitCodes().entrySet().stream()
                         .map(code -> new Entry(code.getKey(), code.getValue())).toList()));
             }
         }
-        return all;
+        return glossaries;
     }
 }

@@ -14,13 +14,13 @@ import picocli.CommandLine.Model.OptionSpec;
  * @param label the placeholder of its value; empty if it takes none
  * @param defaultValue the default; empty if the help does not state one
  */
-record FlagDescription(List<String> names, String label, String byDefault, String meaning) {
+record FlagDescription(List<String> names, String label, String defaultValue, String description) {
 
     /**
      * Patterns with which help texts state a default. Group 1 is the default; group 2, if present, is the part of the
      * match that remains in the text.
      */
-    private static final List<Pattern> DEFAULTS = List.of(
+    private static final List<Pattern> DEFAULT_PATTERNS = List.of(
             Pattern.compile(" \\(default:? ([^)]+)\\)"),
             Pattern.compile(" Default:? (.+?)(?:\\.(?= [A-Z])|\\.?$)"),
             Pattern.compile("(?<=^|[:;,] | or )(?=(\\S+))(\\S+(?: = [^;(]+)?) \\(default\\)"));
@@ -32,10 +32,10 @@ record FlagDescription(List<String> names, String label, String byDefault, Strin
     }
 
     static FlagDescription of(List<String> names, String label, String help, boolean required) {
-        for (Pattern pattern : DEFAULTS) {
-            Matcher found = pattern.matcher(help);
-            if (found.find()) {
-                return new FlagDescription(names, label, found.group(1), found.replaceFirst(found.groupCount() > 1 ? "$2" : ""));
+        for (Pattern pattern : DEFAULT_PATTERNS) {
+            Matcher matcher = pattern.matcher(help);
+            if (matcher.find()) {
+                return new FlagDescription(names, label, matcher.group(1), matcher.replaceFirst(matcher.groupCount() > 1 ? "$2" : ""));
             }
         }
         return new FlagDescription(names, label, required ? "must be given" : "", help);

@@ -14,7 +14,7 @@ record Glossary(String title, String kind, List<Entry> entries) {
      *
      * @param name the term as it is typed
      */
-    record Entry(String name, String meaning) {}
+    record Entry(String name, String description) {}
 
     Glossary(String title, String kind, Entry... entries) {
         this(title, kind, List.of(entries));

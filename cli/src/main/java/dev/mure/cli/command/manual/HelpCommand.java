@@ -7,7 +7,7 @@ import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Installation;
 import dev.mure.cli.process.Screen;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.NameSuggestion;
 import java.util.List;
 import java.util.Optional;
@@ -16,11 +16,11 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure help}. */
 public final class HelpCommand implements Command {
-    private static final String LIST = "topics";
-    private static final int WIDEST = 100;
+    private static final String LIST_TOPICS = "topics";
+    private static final int MAX_WIDTH = 100;
 
     private final List<String> commands;
-    private final CommandDispatcher program;
+    private final CommandDispatcher dispatcher;
     private final Optional<Installation> installation;
 
     /**
@@ -28,9 +28,9 @@ public final class HelpCommand implements Command {
      *
      * @param commands the names of all top-level commands
      */
-    public HelpCommand(List<String> commands, CommandDispatcher program, Optional<Installation> installation) {
+    public HelpCommand(List<String> commands, CommandDispatcher dispatcher, Optional<Installation> installation) {
         this.commands = commands;
-        this.program = program;
+        this.dispatcher = dispatcher;
         this.installation = installation;
     }
 
@@ -45,38 +45,38 @@ public final class HelpCommand implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> words = invocation.flags().arguments();
+        List<String> arguments = invocation.flags().arguments();
         // Accept 'mure help on call' for 'on-call'.
-        String topic = String.join("-", words);
+        String topic = String.join("-", arguments);
         HelpTopics topics = new HelpTopics(installation.map(Installation::docs));
         // A manual page takes precedence over a command of the same name, which still has --help.
-        if (words.isEmpty() || (commands.contains(words.getFirst()) && !topics.names().contains(topic))) {
-            return program.run(invocation.environment(),
-                    Stream.concat(words.stream(), Stream.of("--help")).toArray(String[]::new));
+        if (arguments.isEmpty() || (commands.contains(arguments.getFirst()) && !topics.names().contains(topic))) {
+            return dispatcher.run(invocation.environment(),
+                    Stream.concat(arguments.stream(), Stream.of("--help")).toArray(String[]::new));
         }
         if (topics.names().contains(topic)) {
             Screen screen = invocation.environment().screen();
-            invocation.out().append(MarkdownRenderer.of(topics.text(topic), Math.min(screen.columns(), WIDEST),
-                    link -> topics.wayTo(topic, link)));
-        } else if (topic.equals(LIST) && !topics.names().isEmpty()) {
-            list(topics, invocation);
+            invocation.out().append(MarkdownRenderer.render(topics.text(topic), Math.min(screen.columns(), MAX_WIDTH),
+                    link -> topics.resolveLink(topic, link)));
+        } else if (topic.equals(LIST_TOPICS) && !topics.names().isEmpty()) {
+            printTopics(topics, invocation);
         } else {
-            throw unknown(topic, topics);
+            throw unknownTopic(topic, topics);
         }
         return ExitCode.OK;
     }
 
-    private static void list(HelpTopics topics, Invocation invocation) {
+    private static void printTopics(HelpTopics topics, Invocation invocation) {
         int width = topics.names().stream().mapToInt(String::length).max().orElse(0);
         invocation.out().append("Usage: mure help TOPIC\n\nTopics:\n");
         topics.names().forEach(name -> invocation.out().append("  ").append(name)
                 .append(" ".repeat(width + 2 - name.length())).append(topics.title(name)).append('\n'));
     }
 
-    private UsageErrors unknown(String word, HelpTopics topics) {
-        String near = NameSuggestion.of(word, Stream.concat(commands.stream(), topics.names().stream()).toList());
-        return new UsageErrors("unknown command or topic '" + word + "'"
-                + (near == null ? "" : " (did you mean '" + near + "'?)")
+    private CliUsageException unknownTopic(String topic, HelpTopics topics) {
+        String suggestion = NameSuggestion.of(topic, Stream.concat(commands.stream(), topics.names().stream()).toList());
+        return new CliUsageException("unknown command or topic '" + topic + "'"
+                + (suggestion == null ? "" : " (did you mean '" + suggestion + "'?)")
                 + (topics.names().isEmpty()
                         ? "; the manual is not installed"
                         : "; the topics are " + String.join(", ", topics.names())));

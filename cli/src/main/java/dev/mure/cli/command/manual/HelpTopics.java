@@ -17,9 +17,9 @@ import java.util.TreeMap;
 /** The pages of the user manual, by file name. */
 final class HelpTopics {
 
-    private static final String ENDING = ".md";
+    private static final String EXTENSION = ".md";
     /** The reference pages that are topics; the other pages in {@code reference} are the help of commands. */
-    private static final List<String> OF_THE_REFERENCE = List.of("exit-codes", "files", "variables");
+    private static final List<String> REFERENCE_TOPICS = List.of("exit-codes", "files", "variables");
 
     private final SortedMap<String, Path> pages = new TreeMap<>();
 
@@ -29,16 +29,16 @@ final class HelpTopics {
      * @param docs the manual's directory; if absent, there are no topics
      */
     HelpTopics(Optional<Path> docs) {
-        docs.filter(Files::isDirectory).ifPresent(this::find);
+        docs.filter(Files::isDirectory).ifPresent(this::scan);
     }
 
-    private void find(Path docs) {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(docs, "*" + ENDING)) {
+    private void scan(Path docs) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(docs, "*" + EXTENSION)) {
             files.forEach(file -> pages.put(nameOf(file), file));
         } catch (IOException e) {
             throw unreadable(docs, e);
         }
-        OF_THE_REFERENCE.stream().map(name -> docs.resolve("reference").resolve(name + ENDING)).filter(Files::exists)
+        REFERENCE_TOPICS.stream().map(name -> docs.resolve("reference").resolve(name + EXTENSION)).filter(Files::exists)
                 .forEach(file -> pages.put(nameOf(file), file));
     }
 
@@ -65,19 +65,19 @@ final class HelpTopics {
     /**
      * Resolves a link in a page to something usable at a terminal: a URL, a {@code mure help} command or a file path.
      */
-    String wayTo(String from, String link) {
+    String resolveLink(String from, String link) {
         if (link.contains("://")) {
             return link;
         }
         int anchor = link.indexOf('#');
         Path file = Objects.requireNonNull(pages.get(from), from)
                 .resolveSibling(anchor < 0 ? link : link.substring(0, anchor)).normalize();
-        boolean ofCommand = file.endsWith("reference/" + nameOf(file) + ENDING) && !nameOf(file).equals("README");
-        return pages.containsValue(file) || ofCommand ? "mure help " + nameOf(file) : file.toString();
+        boolean isCommandPage = file.endsWith("reference/" + nameOf(file) + EXTENSION) && !nameOf(file).equals("README");
+        return pages.containsValue(file) || isCommandPage ? "mure help " + nameOf(file) : file.toString();
     }
 
     private static String nameOf(Path file) {
-        return String.valueOf(file.getFileName()).replace(ENDING, "");
+        return String.valueOf(file.getFileName()).replace(EXTENSION, "");
     }
 
     private static CommandException unreadable(Path path, IOException cause) {

@@ -17,22 +17,22 @@ final class MarkdownRenderer {
     private static final Pattern ITEM = Pattern.compile(" *(?:-|[0-9]+\\.) +");
     private static final Pattern LINK = Pattern.compile("\\[([^\\]]+)]\\(([^) ]+)\\)");
     /** Matches a unit that is never wrapped; text between backticks counts as one unit. */
-    private static final Pattern WORD = Pattern.compile("(?:`[^`]{0,60}`|\\S)++");
+    private static final Pattern TOKEN = Pattern.compile("(?:`[^`]{0,60}`|\\S)++");
     private static final String INDENT = "    ";
 
     private final int width;
-    private final UnaryOperator<String> ways;
+    private final UnaryOperator<String> linkResolver;
     private final StringBuilder text = new StringBuilder();
     private final StringBuilder paragraph = new StringBuilder();
     /** The indent or list marker before the first word of the current paragraph. */
-    private String lead = "";
+    private String prefix = "";
     /** The column headings of the current table. */
     private List<String> columns = List.of();
     private boolean inCode;
 
-    private MarkdownRenderer(int width, UnaryOperator<String> ways) {
+    private MarkdownRenderer(int width, UnaryOperator<String> linkResolver) {
         this.width = width;
-        this.ways = ways;
+        this.linkResolver = linkResolver;
     }
 
     /**
@@ -40,32 +40,32 @@ final class MarkdownRenderer {
      *
      * @param linkResolver maps a link to another page to a reference that is usable at a terminal
      */
-    static String of(String markdown, int width, UnaryOperator<String> ways) {
-        MarkdownRenderer page = new MarkdownRenderer(width, ways);
-        markdown.lines().forEach(page::read);
+    static String render(String markdown, int width, UnaryOperator<String> linkResolver) {
+        MarkdownRenderer page = new MarkdownRenderer(width, linkResolver);
+        markdown.lines().forEach(page::renderLine);
         page.endParagraph();
         return page.text.toString().replaceAll("\n{3,}", "\n\n").stripTrailing() + "\n";
     }
 
-    private void read(String line) {
-        String bare = line.strip();
-        if (bare.startsWith("```")) {
+    private void renderLine(String line) {
+        String stripped = line.strip();
+        if (stripped.startsWith("```")) {
             endParagraph();
             inCode = !inCode;
         } else if (inCode) {
-            text.append(bare.isEmpty() ? "" : INDENT + line).append('\n');
-        } else if (bare.startsWith("|")) {
+            text.append(stripped.isEmpty() ? "" : INDENT + line).append('\n');
+        } else if (stripped.startsWith("|")) {
             endParagraph();
-            row(bare);
+            renderRow(stripped);
         } else {
             columns = List.of();
-            prose(line, bare);
+            renderProse(line, stripped);
         }
     }
 
-    private void prose(String line, String bare) {
+    private void renderProse(String line, String stripped) {
         Matcher item = ITEM.matcher(line);
-        if (bare.isEmpty() || bare.startsWith("<!--")) {
+        if (stripped.isEmpty() || stripped.startsWith("<!--")) {
             endParagraph();
             text.append('\n');
         } else if (line.startsWith("#")) {
@@ -74,18 +74,18 @@ final class MarkdownRenderer {
             text.append(line.startsWith("###") ? title : title.toUpperCase(Locale.ROOT)).append('\n');
         } else if (item.lookingAt()) {
             endParagraph();
-            lead = item.group();
+            prefix = item.group();
             paragraph.append(line.substring(item.end()));
         } else {
             if (paragraph.isEmpty()) {
-                lead = " ".repeat(line.indexOf(bare));
+                prefix = " ".repeat(line.indexOf(stripped));
             }
-            paragraph.append(' ').append(bare);
+            paragraph.append(' ').append(stripped);
         }
     }
 
     /** Renders a table row: the first cell, then the other cells below it with their column names. */
-    private void row(String line) {
+    private void renderRow(String line) {
         List<String> cells = new ArrayList<>(Stream.of(line.split("(?<!\\\\)\\|", -1))
                 .map(cell -> cell.strip().replace("\\|", "|")).toList());
         cells.removeFirst();
@@ -94,45 +94,45 @@ final class MarkdownRenderer {
         } else if (!line.matches("[|: -]+")) {
             wrap("", "", cells.getFirst());
             // The count includes an empty cell after the last pipe.
-            boolean named = columns.size() > 3;
+            boolean labelCells = columns.size() > 3;
             for (int i = 1; i < Math.min(cells.size(), columns.size()); i++) {
-                String name = named && !columns.get(i).isEmpty() ? columns.get(i) + ": " : "";
+                String name = labelCells && !columns.get(i).isEmpty() ? columns.get(i) + ": " : "";
                 if (!cells.get(i).isEmpty()) {
-                    wrap(INDENT, named ? INDENT + "  " : INDENT, name + cells.get(i));
+                    wrap(INDENT, labelCells ? INDENT + "  " : INDENT, name + cells.get(i));
                 }
             }
-            text.append(named ? "\n" : "");
+            text.append(labelCells ? "\n" : "");
         }
     }
 
     private void endParagraph() {
-        wrap(lead, " ".repeat(lead.length()), paragraph.toString());
+        wrap(prefix, " ".repeat(prefix.length()), paragraph.toString());
         paragraph.setLength(0);
     }
 
-    private void wrap(String first, String further, String markdown) {
+    private void wrap(String firstPrefix, String continuationPrefix, String markdown) {
         StringBuilder line = new StringBuilder();
-        Matcher words = WORD.matcher(plain(markdown));
-        while (words.find()) {
+        Matcher matcher = TOKEN.matcher(toPlainText(markdown));
+        while (matcher.find()) {
             if (line.isEmpty()) {
-                line.append(first);
-            } else if (line.length() + 1 + words.group().length() > width) {
+                line.append(firstPrefix);
+            } else if (line.length() + 1 + matcher.group().length() > width) {
                 text.append(line).append('\n');
-                line = new StringBuilder(further);
+                line = new StringBuilder(continuationPrefix);
             } else {
                 line.append(' ');
             }
-            line.append(words.group());
+            line.append(matcher.group());
         }
         text.append(line).append(line.isEmpty() ? "" : "\n");
     }
 
-    private String plain(String markdown) {
+    private String toPlainText(String markdown) {
         return LINK.matcher(markdown.replace("**", "")).replaceAll(link -> {
             String target = link.group(2);
             return Matcher.quoteReplacement(target.startsWith("#")
                     ? '"' + link.group(1) + '"'
-                    : link.group(1) + " (" + ways.apply(target) + ")");
+                    : link.group(1) + " (" + linkResolver.apply(target) + ")");
         });
     }
 }

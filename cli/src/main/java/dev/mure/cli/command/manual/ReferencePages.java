@@ -19,7 +19,7 @@ final class ReferencePages {
      * Matches text to format as code: anything that help puts in quotes, and flags, paths, variables, assignments and
      * templates.
      */
-    private static final Pattern TYPED = Pattern.compile("(?<![\\w])'([^' ][^']*)'(?![\\w])"
+    private static final Pattern CODE_SPAN = Pattern.compile("(?<![\\w])'([^' ][^']*)'(?![\\w])"
             + "|(?<=^|[ (])((?:--[a-z]|[/$~]|[A-Z]+_[A-Z]|\\{\\{|[\\w.!-]+(?:=|://))(?:[^ ]*[^ .,;:)])?)");
 
     private final StringBuilder page = new StringBuilder();
@@ -31,19 +31,19 @@ final class ReferencePages {
     /** Renders all pages, by file name. */
     static Map<String, String> of(CommandDescription root) {
         Map<String, String> pages = new LinkedHashMap<>();
-        pages.put("README.md", new ReferencePages("Reference").index(root));
-        root.commands().forEach(command -> pages.put(command.word() + ".md",
-                new ReferencePages(command.name()).commands(command)));
-        pages.put("exit-codes.md", new ReferencePages("Exit codes").glossaries(EnvironmentReference.exitCodes(root),
+        pages.put("README.md", new ReferencePages("Reference").renderIndex(root));
+        root.subcommands().forEach(command -> pages.put(command.simpleName() + ".md",
+                new ReferencePages(command.name()).renderCommands(command)));
+        pages.put("exit-codes.md", new ReferencePages("Exit codes").renderGlossaries(EnvironmentReference.exitCodes(root),
                 "Scripts can rest on these numbers. 'mure exec' ends with the code of the command that it ran."));
-        pages.put("variables.md", new ReferencePages("Environment variables").glossaries(EnvironmentReference.VARIABLES,
+        pages.put("variables.md", new ReferencePages("Environment variables").renderGlossaries(EnvironmentReference.VARIABLES,
                 "What Mure's own programs read. A flag goes before a variable."));
-        pages.put("files.md", new ReferencePages("Files, sockets and ports").glossaries(EnvironmentReference.PLACES,
+        pages.put("files.md", new ReferencePages("Files, sockets and ports").renderGlossaries(EnvironmentReference.FILES_AND_PORTS,
                 "As the packages have them. The services log to the journal: 'journalctl -u mure-manager -u mure-agent'."));
         return pages;
     }
 
-    private String index(CommandDescription root) {
+    private String renderIndex(CommandDescription root) {
         page.append("""
 
                 The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md).
@@ -51,36 +51,36 @@ final class ReferencePages {
                 Every command takes `--help`, and `man mure` has them all. A flag without a value is off unless it is given, and can be given as
                 `--flag=false`. Defaults are those of a new object: an `update` leaves alone what it is not told to change.
                 """);
-        list(root.commands(), "%s.md");
+        appendCommandTable(root.subcommands(), "%s.md");
         page.append("\n## Global options\n");
-        synopsis(root);
-        flags(root);
+        appendSynopsis(root);
+        appendFlags(root);
         return page.toString();
     }
 
-    private String commands(CommandDescription first) {
-        command(first);
-        if (!first.commands().isEmpty()) {
-            list(first.commands(), "#mure-" + first.word() + "-%s");
+    private String renderCommands(CommandDescription topLevel) {
+        appendCommand(topLevel);
+        if (!topLevel.subcommands().isEmpty()) {
+            appendCommandTable(topLevel.subcommands(), "#mure-" + topLevel.simpleName() + "-%s");
         }
-        for (CommandDescription command : first.descendants()) {
+        for (CommandDescription command : topLevel.descendants()) {
             page.append("\n## ").append(command.name()).append('\n');
-            command(command);
+            appendCommand(command);
         }
         return page.toString();
     }
 
-    private void command(CommandDescription command) {
-        synopsis(command);
-        paragraphs(command.description());
+    private void appendCommand(CommandDescription command) {
+        appendSynopsis(command);
+        appendParagraphs(command.description());
         if (!command.aliases().isEmpty()) {
             page.append("\nAlso called `").append(String.join("`, `", command.aliases())).append("`.\n");
         }
-        flags(command);
-        paragraphs(command.footer());
+        appendFlags(command);
+        appendParagraphs(command.footer());
     }
 
-    private void synopsis(CommandDescription command) {
+    private void appendSynopsis(CommandDescription command) {
         page.append("\n```\n").append(command.synopsis()).append("\n```\n");
     }
 
@@ -89,67 +89,67 @@ final class ReferencePages {
      *
      * @param link the link template, with {@code %s} for a command's simple name
      */
-    private void list(List<CommandDescription> commands, String link) {
-        head("Command", "What it does");
-        commands.forEach(command -> row("[`" + command.name() + "`](" + link.replace("%s", command.word()) + ")",
-                marked(command.summary())));
+    private void appendCommandTable(List<CommandDescription> commands, String link) {
+        appendHeader("Command", "What it does");
+        commands.forEach(command -> appendRow("[`" + command.name() + "`](" + link.replace("%s", command.simpleName()) + ")",
+                toMarkdown(command.summary())));
     }
 
-    private void flags(CommandDescription command) {
+    private void appendFlags(CommandDescription command) {
         command.flags().forEach((heading, flags) -> {
             if (!heading.isEmpty()) {
                 page.append("\n**").append(heading).append("**\n");
             }
-            head("Flag", "Default", "Meaning");
-            flags.forEach(flag -> row("`" + flag.usage() + "`", marked(flag.byDefault()), marked(flag.meaning())));
+            appendHeader("Flag", "Default", "Meaning");
+            flags.forEach(flag -> appendRow("`" + flag.usage() + "`", toMarkdown(flag.defaultValue()), toMarkdown(flag.description())));
         });
     }
 
-    private String glossaries(List<Glossary> glossaries, String introduction) {
-        paragraphs(List.of(introduction));
+    private String renderGlossaries(List<Glossary> glossaries, String introduction) {
+        appendParagraphs(List.of(introduction));
         for (Glossary glossary : glossaries) {
             page.append("\n## ").append(glossary.title()).append('\n');
-            head(glossary.kind(), "Meaning");
-            glossary.entries().forEach(entry -> row("`" + entry.name() + "`", marked(entry.meaning())));
+            appendHeader(glossary.kind(), "Meaning");
+            glossary.entries().forEach(entry -> appendRow("`" + entry.name() + "`", toMarkdown(entry.description())));
         }
         return page.toString();
     }
 
-    private void paragraphs(List<String> lines) {
+    private void appendParagraphs(List<String> lines) {
         boolean inExample = false;
         for (String line : lines) {
             boolean example = line.startsWith(" ");
-            page.append(example && inExample ? "" : "\n").append(example ? "    " + line.strip() : marked(line))
+            page.append(example && inExample ? "" : "\n").append(example ? "    " + line.strip() : toMarkdown(line))
                     .append('\n');
             inExample = example;
         }
     }
 
-    private void head(String... columns) {
+    private void appendHeader(String... columns) {
         page.append('\n');
-        row(columns);
+        appendRow(columns);
         page.append("|---".repeat(columns.length)).append("|\n");
     }
 
-    private void row(String... cells) {
+    private void appendRow(String... cells) {
         Stream.of(cells).forEach(cell -> page.append("| ").append(cell.replace("|", "\\|")).append(' '));
         page.append("|\n");
     }
 
     /** Converts plain text to Markdown. */
-    static String marked(String text) {
-        StringBuilder marked = new StringBuilder();
-        Matcher typed = TYPED.matcher(text);
-        int done = 0;
-        while (typed.find()) {
-            marked.append(escaped(text.substring(done, typed.start()))).append('`')
-                    .append(typed.group(1) != null ? typed.group(1) : typed.group(2)).append('`');
-            done = typed.end();
+    static String toMarkdown(String text) {
+        StringBuilder markdown = new StringBuilder();
+        Matcher matcher = CODE_SPAN.matcher(text);
+        int position = 0;
+        while (matcher.find()) {
+            markdown.append(escape(text.substring(position, matcher.start()))).append('`')
+                    .append(matcher.group(1) != null ? matcher.group(1) : matcher.group(2)).append('`');
+            position = matcher.end();
         }
-        return marked.append(escaped(text.substring(done))).toString();
+        return markdown.append(escape(text.substring(position))).toString();
     }
 
-    private static String escaped(String text) {
+    private static String escape(String text) {
         return text.replaceAll("[*<\\\\]", "\\\\$0");
     }
 }

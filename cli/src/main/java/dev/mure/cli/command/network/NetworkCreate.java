@@ -7,7 +7,7 @@ import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
 import dev.mure.v1.Network;
@@ -16,20 +16,20 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure network create}. */
 final class NetworkCreate implements Command {
-    private static final String OWN_ADDRESSES = "each node gives addresses out of a part of its own; use --subnet";
+    private static final String IPAM_REASON = "each node gives addresses out of a part of its own; use --subnet";
 
-    private static final List<UnsupportedFlag> FOREIGN = List.of(
+    private static final List<UnsupportedFlag> UNSUPPORTED_FLAGS = List.of(
             new UnsupportedFlag("--scope", true, List.of("", "swarm"), "networks reach all nodes"),
             new UnsupportedFlag("--ipv4", false, List.of("true"), "networks have IPv4 addresses only"),
             new UnsupportedFlag("--ipv6", false, List.of("false"), "networks have IPv4 addresses only"),
             new UnsupportedFlag("--ingress", false, List.of("false"), "published ports need no network"),
             new UnsupportedFlag("--config-only", false, List.of("false"), "all settings are those of the network itself"),
             new UnsupportedFlag("--config-from", true, List.of(""), "all settings are those of the network itself"),
-            new UnsupportedFlag("--gateway", true, List.of(), OWN_ADDRESSES),
-            new UnsupportedFlag("--ip-range", true, List.of(), OWN_ADDRESSES),
-            new UnsupportedFlag("--aux-address", true, List.of(), OWN_ADDRESSES),
-            new UnsupportedFlag("--ipam-driver", true, List.of("", "default"), OWN_ADDRESSES),
-            new UnsupportedFlag("--ipam-opt", true, List.of(), OWN_ADDRESSES));
+            new UnsupportedFlag("--gateway", true, List.of(), IPAM_REASON),
+            new UnsupportedFlag("--ip-range", true, List.of(), IPAM_REASON),
+            new UnsupportedFlag("--aux-address", true, List.of(), IPAM_REASON),
+            new UnsupportedFlag("--ipam-driver", true, List.of("", "default"), IPAM_REASON),
+            new UnsupportedFlag("--ipam-opt", true, List.of(), IPAM_REASON));
 
     @Override
     public CommandSpec spec() {
@@ -45,7 +45,7 @@ final class NetworkCreate implements Command {
                 .list("-o", "--opt", "KEY=VALUE",
                         "An option of Docker's driver. com.docker.network.driver.mtu=1400 makes packets smaller; others are kept"
                                 + " and shown, and change nothing. May be repeated.");
-        FOREIGN.forEach(flag -> flag.declare(specs));
+        UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
         return specs.build();
     }
 
@@ -53,17 +53,17 @@ final class NetworkCreate implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String name = flags.onlyArgument("NETWORK");
-        FOREIGN.forEach(flag -> flag.check(flags));
+        UNSUPPORTED_FLAGS.forEach(flag -> flag.check(flags));
         String driver = flags.value("--driver");
         if (driver != null && !List.of("overlay", "bridge").contains(driver)) {
-            throw new UsageErrors("--driver " + driver + " is not supported: use overlay");
+            throw new CliUsageException("--driver " + driver + " is not supported: use overlay");
         }
         List<String> subnets = flags.values("--subnet");
         if (subnets.size() > 1) {
-            throw new UsageErrors("--subnet " + subnets.get(1) + " is one too many: a network has one range");
+            throw new CliUsageException("--subnet " + subnets.get(1) + " is one too many: a network has one range");
         }
         CreateNetworkRequest request = CreateNetworkRequest.newBuilder()
-                .setRequest(invocation.newRequest(0))
+                .setRequest(invocation.newRequestId(0))
                 .setName(name)
                 .addAllLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label"), "--label"))
                 .setNetwork(Network.newBuilder()

@@ -32,13 +32,13 @@ final class NetworkInspect implements Command {
         Flags flags = invocation.flags();
         List<Object> documents = new ArrayList<>();
         List<String> missing = new ArrayList<>();
-        for (String name : flags.someArguments("NETWORK")) {
+        for (String name : flags.requireArguments("NETWORK")) {
             try {
                 ListNetworksResponse response = invocation.client().call(ListNetworksRequest.newBuilder()
                         .addNetworks(name).setConsistency(StaleReads.consistency(flags)).build(),
                         ListNetworksResponse.getDefaultInstance());
-                StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
-                documents.add(NetworkDocument.inEffect(response.getNetworks(0), flags.isSet("--verbose")));
+                StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+                documents.add(NetworkDocument.effective(response.getNetworks(0), flags.isSet("--verbose")));
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;

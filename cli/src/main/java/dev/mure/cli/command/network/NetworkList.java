@@ -39,9 +39,9 @@ final class NetworkList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, FILTERS);
-        for (String dangling : filters.of("dangling")) {
+        for (String dangling : filters.valuesOf("dangling")) {
             if (!List.of("true", "false").contains(dangling)) {
                 throw Flags.invalid("--filter dangling", dangling, "true or false");
             }
@@ -49,37 +49,37 @@ final class NetworkList implements Command {
         ListNetworksResponse response = invocation.client()
                 .call(ListNetworksRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                         ListNetworksResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<NetworkView> networks = response.getNetworksList().stream()
                 .filter(network -> matches(network, filters))
                 .sorted((left, right) -> NaturalOrder.compare(left.getNetwork().getName(),
                         right.getNetwork().getName()))
                 .toList();
-        boolean wholeIds = flags.isSet("--no-trunc");
+        boolean fullIds = flags.isSet("--no-trunc");
         if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            networks.forEach(network -> invocation.out().append(id(network.getNetwork(), wholeIds)).append('\n'));
+            networks.forEach(network -> invocation.out().append(formatId(network.getNetwork(), fullIds)).append('\n'));
             return ExitCode.OK;
         }
-        return FormatFlags.print(listing(networks, wholeIds), invocation);
+        return FormatFlags.print(listing(networks, fullIds), invocation);
     }
 
     private static boolean matches(NetworkView view, FilterFlag filters) {
         NamedObject network = view.getNetwork();
-        return any(filters.of("dangling"), Boolean.toString(view.getServicesCount() == 0)::equals)
-                && any(filters.of("driver"), NetworkDocument.DRIVER::equals)
-                && any(filters.of("scope"), NetworkDocument.SCOPE::equals)
-                && any(filters.of("type"), "custom"::equals)
-                && any(filters.of("id"), network.getId()::contains)
-                && any(filters.of("name"), network.getName()::contains)
-                && filters.of("label").stream().allMatch(wanted -> network.getLabelsList().stream()
-                        .anyMatch(label -> wanted.equals(label.getKey()) || wanted.equals(text(label))));
+        return matchesAny(filters.valuesOf("dangling"), Boolean.toString(view.getServicesCount() == 0)::equals)
+                && matchesAny(filters.valuesOf("driver"), NetworkDocument.DRIVER::equals)
+                && matchesAny(filters.valuesOf("scope"), NetworkDocument.SCOPE::equals)
+                && matchesAny(filters.valuesOf("type"), "custom"::equals)
+                && matchesAny(filters.valuesOf("id"), network.getId()::contains)
+                && matchesAny(filters.valuesOf("name"), network.getName()::contains)
+                && filters.valuesOf("label").stream().allMatch(filter -> network.getLabelsList().stream()
+                        .anyMatch(label -> filter.equals(label.getKey()) || filter.equals(formatLabel(label))));
     }
 
-    private static boolean any(List<String> wanted, Predicate<String> isSo) {
-        return wanted.isEmpty() || wanted.stream().anyMatch(isSo);
+    private static boolean matchesAny(List<String> filter, Predicate<String> predicate) {
+        return filter.isEmpty() || filter.stream().anyMatch(predicate);
     }
 
-    private static Listing listing(List<NetworkView> networks, boolean wholeIds) {
+    private static Listing listing(List<NetworkView> networks, boolean fullIds) {
         Listing listing = new Listing(List.of(new Listing.Column("ID", "NETWORK ID"),
                 new Listing.Column("Name", "NAME"), new Listing.Column("Driver", "DRIVER"),
                 new Listing.Column("Scope", "SCOPE"), new Listing.Column("Subnet", "SUBNET", false),
@@ -88,19 +88,19 @@ final class NetworkList implements Command {
                 new Listing.Column("CreatedAt", "CREATED AT", false)));
         for (NetworkView view : networks) {
             NamedObject network = view.getNetwork();
-            listing.add(id(network, wholeIds), network.getName(), NetworkDocument.DRIVER, NetworkDocument.SCOPE,
+            listing.add(formatId(network, fullIds), network.getName(), NetworkDocument.DRIVER, NetworkDocument.SCOPE,
                     network.getNetwork().getSubnet(), true, false, network.getNetwork().getInternal(),
-                    network.getLabelsList().stream().map(NetworkList::text).collect(Collectors.joining(",")),
-                    DockerText.utc(network.getMeta().getCreatedAt()));
+                    network.getLabelsList().stream().map(NetworkList::formatLabel).collect(Collectors.joining(",")),
+                    DockerText.formatUtc(network.getMeta().getCreatedAt()));
         }
         return listing;
     }
 
-    private static String text(Label label) {
+    private static String formatLabel(Label label) {
         return label.getKey() + '=' + label.getValue();
     }
 
-    private static String id(NamedObject network, boolean whole) {
-        return whole ? network.getId() : DockerText.shortId(network.getId());
+    private static String formatId(NamedObject network, boolean full) {
+        return full ? network.getId() : DockerText.shortId(network.getId());
     }
 }

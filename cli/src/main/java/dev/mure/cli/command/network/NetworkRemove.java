@@ -26,10 +26,10 @@ final class NetworkRemove implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         ExitCode exitCode = ExitCode.OK;
-        for (String network : flags.someArguments("NETWORK")) {
+        for (String network : flags.requireArguments("NETWORK")) {
             try {
                 invocation.client().call(RemoveNetworkRequest.newBuilder()
-                        .setRequest(invocation.newRequest(0)).setNetwork(network).build(),
+                        .setRequest(invocation.newRequestId(0)).setNetwork(network).build(),
                         RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
                 invocation.out().append(network).append('\n');
             } catch (ControlException e) {

@@ -26,21 +26,21 @@ import java.util.List;
 
 /** Waits until a drained node has no tasks left, and reports why the drain is blocked. */
 final class DrainFollower {
-    private static final Duration LOOK = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     /** Minimum time without progress before the reasons are shown, because moving a task always takes some time. */
-    private static final Duration WORTH_TELLING = Duration.ofSeconds(3);
+    private static final Duration EXPLAIN_AFTER = Duration.ofSeconds(3);
     /** Same as the time for which a new service may make no progress. */
-    private static final Duration NO_PROGRESS = Duration.ofMinutes(10);
-    private static final String CAUSE = "node-draining";
+    private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(10);
+    private static final String DRAIN_CAUSE = "node-draining";
 
     private final Invocation invocation;
     private final String name;
     private final String id;
     /** The highest number of tasks seen on the node. */
-    private int all;
+    private int total;
     private final boolean terminal;
     private final RedrawnLines screen;
-    private List<String> shown = List.of();
+    private List<String> shownLines = List.of();
 
     /**
      * Creates a follower for a node that is being drained.
@@ -48,11 +48,11 @@ final class DrainFollower {
      * @param name the node name as the user typed it
      * @param total the number of tasks before the drain
      */
-    DrainFollower(Invocation invocation, String name, String id, int all) {
+    DrainFollower(Invocation invocation, String name, String id, int total) {
         this.invocation = invocation;
         this.name = name;
         this.id = id;
-        this.all = all;
+        this.total = total;
         this.terminal = invocation.environment().screen().isTerminal();
         this.screen = new RedrawnLines(invocation.out(), terminal ? invocation.environment().screen().columns() : 0);
     }
@@ -63,32 +63,32 @@ final class DrainFollower {
      * @throws CommandException if the drain makes no progress for too long, or the node's availability is changed
      */
     void awaitEmpty() {
-        ExitCode _ = DetachNotice.show(invocation.environment(), "mure node ps " + name, this::watch);
+        ExitCode _ = DetachNotice.follow(invocation.environment(), "mure node ps " + name, this::watch);
     }
 
     private ExitCode watch() {
-        int before = -1;
-        long since = now();
+        int lastRemaining = -1;
+        long lastProgressNanos = now();
         while (true) {
             requireDrained();
-            int left = tasksOn(invocation, id);
-            all = Math.max(all, left);
-            if (left != before) {
-                before = left;
-                since = now();
+            int remaining = countTasks(invocation, id);
+            total = Math.max(total, remaining);
+            if (remaining != lastRemaining) {
+                lastRemaining = remaining;
+                lastProgressNanos = now();
             }
-            long still = now() - since;
-            List<String> waiting = left > 0 && still >= WORTH_TELLING.toNanos() ? whatHoldsItUp() : List.of();
-            show("overall progress: " + (all - left) + " out of " + all + " tasks have left", waiting);
-            if (left == 0) {
+            long stalledNanos = now() - lastProgressNanos;
+            List<String> reasons = remaining > 0 && stalledNanos >= EXPLAIN_AFTER.toNanos() ? blockingReasons() : List.of();
+            show("overall progress: " + (total - remaining) + " out of " + total + " tasks have left", reasons);
+            if (remaining == 0) {
                 return ExitCode.OK;
             }
-            if (still > NO_PROGRESS.toNanos()) {
-                throw new CommandException(ExitCode.TIMED_OUT, "node " + name + " is not empty: " + left
-                        + (left == 1 ? " task is" : " tasks are") + " still there, without progress for "
-                        + GoDuration.print(NO_PROGRESS) + "; see 'mure explain " + name + "'");
+            if (stalledNanos > PROGRESS_TIMEOUT.toNanos()) {
+                throw new CommandException(ExitCode.TIMED_OUT, "node " + name + " is not empty: " + remaining
+                        + (remaining == 1 ? " task is" : " tasks are") + " still there, without progress for "
+                        + GoDuration.format(PROGRESS_TIMEOUT) + "; see 'mure explain " + name + "'");
             }
-            invocation.environment().time().pause(LOOK);
+            invocation.environment().time().sleep(POLL_INTERVAL);
         }
     }
 
@@ -108,24 +108,24 @@ final class DrainFollower {
     }
 
     /** Counts the non-terminal tasks of a node. Lost tasks on a node that is down are not waited for. */
-    static int tasksOn(Invocation invocation, String node) {
+    static int countTasks(Invocation invocation, String node) {
         ListTasksRequest request = ListTasksRequest.newBuilder().addNodes(node).build();
         int tasks = 0;
         for (TaskView task : invocation.client().call(request, ListTasksResponse.getDefaultInstance()).getTasksList()) {
-            boolean ended = task.getTask().getStatus().getState().getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
-            tasks += ended || task.getLost() ? 0 : 1;
+            boolean terminated = task.getTask().getStatus().getState().getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
+            tasks += terminated || task.getLost() ? 0 : 1;
         }
         return tasks;
     }
 
-    private List<String> whatHoldsItUp() {
+    private List<String> blockingReasons() {
         try {
             List<String> lines = new ArrayList<>();
-            for (Explanation found : invocation.client()
+            for (Explanation explanation : invocation.client()
                     .call(ExplainRequest.newBuilder().addSubjects(id).build(), ExplainResponse.getDefaultInstance())
                     .getExplanationsList()) {
-                if (found.getCause().equals(CAUSE)) {
-                    lines.addAll(found.getDetailsList());
+                if (explanation.getCause().equals(DRAIN_CAUSE)) {
+                    lines.addAll(explanation.getDetailsList());
                 }
             }
             return lines;
@@ -138,24 +138,24 @@ final class DrainFollower {
         }
     }
 
-    private void show(String progress, List<String> waiting) {
+    private void show(String progress, List<String> reasons) {
         if (invocation.flags().isSet("--quiet")) {
             return;
         }
         List<String> lines = new ArrayList<>();
         lines.add(progress);
-        waiting.forEach(line -> lines.add("waiting: " + line));
+        reasons.forEach(line -> lines.add("waiting: " + line));
         if (terminal) {
             screen.show(lines);
             return;
         }
         PrintStream out = invocation.out();
         for (String line : lines) {
-            if (!shown.contains(line)) {
+            if (!shownLines.contains(line)) {
                 out.append(line).append('\n');
             }
         }
         out.flush();
-        shown = lines;
+        shownLines = lines;
     }
 }

@@ -12,10 +12,10 @@ final class NodeFinder {
      * Returns the node with that id, otherwise the nodes with that name, otherwise the nodes with that id prefix.
      * {@code self} is the node that served the request.
      */
-    static List<NodeView> named(List<NodeView> all, String name) {
+    static List<NodeView> find(List<NodeView> nodes, String name) {
         List<NodeView> byName = new ArrayList<>();
         List<NodeView> byPrefix = new ArrayList<>();
-        for (NodeView view : all) {
+        for (NodeView view : nodes) {
             if (view.getNode().getId().equals(name) || (name.equals("self") && view.getSelf())) {
                 return List.of(view);
             }
@@ -29,9 +29,9 @@ final class NodeFinder {
     }
 
     /** Returns the error message for a name that does not match exactly one node. */
-    static String trouble(String name, List<NodeView> found) {
-        return found.isEmpty()
+    static String errorMessage(String name, List<NodeView> matches) {
+        return matches.isEmpty()
                 ? "no such node: " + name
-                : name + " is ambiguous (" + found.size() + " nodes): use an id";
+                : name + " is ambiguous (" + matches.size() + " nodes): use an id";
     }
 }

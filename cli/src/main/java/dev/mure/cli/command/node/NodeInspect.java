@@ -29,23 +29,23 @@ final class NodeInspect implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> names = flags.someArguments("NODE");
+        List<String> names = flags.requireArguments("NODE");
         boolean pretty = InspectFlags.isPretty(flags);
         ListNodesResponse response = invocation.client().call(
                 ListNodesRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                 ListNodesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
-        List<NodeView> all = response.getNodesList();
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+        List<NodeView> nodes = response.getNodesList();
         List<String> errors = new ArrayList<>();
         List<Object> documents = new ArrayList<>();
         for (String name : names) {
-            List<NodeView> found = NodeFinder.named(all, name);
-            if (found.size() != 1) {
-                errors.add(NodeFinder.trouble(name, found));
+            List<NodeView> matches = NodeFinder.find(nodes, name);
+            if (matches.size() != 1) {
+                errors.add(NodeFinder.errorMessage(name, matches));
             } else if (pretty) {
-                invocation.out().append(PrettyNode.print(found.getFirst()));
+                invocation.out().append(PrettyNode.print(matches.getFirst()));
             } else {
-                documents.add(NodeDocument.of(found.getFirst()));
+                documents.add(NodeDocument.of(matches.getFirst()));
             }
         }
         if (!pretty) {

@@ -35,20 +35,20 @@ final class NodeList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, "id", "name", "role");
-        List<String> roles = filters.of("role");
+        List<String> roles = filters.valuesOf("role");
         for (String role : roles) {
             if (!role.equals("manager") && !role.equals("worker")) {
                 throw Flags.invalid("--filter role", role, "manager or worker");
             }
         }
         ListNodesRequest request =
-                ListNodesRequest.newBuilder().addAllIds(filters.of("id")).addAllNames(filters.of("name"))
+                ListNodesRequest.newBuilder().addAllIds(filters.valuesOf("id")).addAllNames(filters.valuesOf("name"))
                         .setConsistency(StaleReads.consistency(flags)).build();
         List<NodeView> nodes = new ArrayList<>();
         ListNodesResponse response = invocation.client().call(request, ListNodesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         for (NodeView node : response.getNodesList()) {
             if (roles.isEmpty() || roles.contains(NodeDocument.isManager(node.getNode()) ? "manager" : "worker")) {
                 nodes.add(node);
@@ -66,31 +66,31 @@ final class NodeList implements Command {
 
     private static Listing listing(List<NodeView> nodes, boolean table) {
         // Missing network support is irrelevant until a network has been created.
-        boolean networks = nodes.stream().anyMatch(view -> view.getNode().getMeshNumber() > 0);
+        boolean networksInUse = nodes.stream().anyMatch(view -> view.getNode().getMeshNumber() > 0);
         Listing listing =
                 new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Hostname", "HOSTNAME"),
                         new Listing.Column("Status", "STATUS"), new Listing.Column("Availability", "AVAILABILITY"),
                         new Listing.Column("ManagerStatus", "MANAGER STATUS"),
                         new Listing.Column("EngineVersion", "ENGINE VERSION"),
                         new Listing.Column("MureVersion", "MURE VERSION"),
-                        new Listing.Column("Error", "ERROR", hasTrouble(nodes, networks)),
+                        new Listing.Column("Error", "ERROR", hasErrors(nodes, networksInUse)),
                         new Listing.Column("Self", "SELF", false)));
         for (NodeView view : nodes) {
             Node node = view.getNode();
-            String trouble = trouble(node, networks);
+            String error = errorOf(node, networksInUse);
             listing.add(node.getId() + (table && view.getSelf() ? " *" : ""), node.getName(),
-                    DockerText.capital(DockerText.of(node.getState())),
-                    DockerText.capital(DockerText.of(node.getAvailability())), managerStatus(view),
+                    DockerText.capitalize(DockerText.of(node.getState())),
+                    DockerText.capitalize(DockerText.of(node.getAvailability())), managerStatus(view),
                     node.getDescription().getEngineVersion(), mureVersion(node),
-                    trouble.isEmpty() ? "" : "\"" + trouble + "\"",
+                    error.isEmpty() ? "" : "\"" + error + "\"",
                     view.getSelf());
         }
         return listing;
     }
 
     /** True if any node has an error; otherwise the table omits the error column. */
-    private static boolean hasTrouble(List<NodeView> nodes, boolean networks) {
-        return nodes.stream().anyMatch(view -> !trouble(view.getNode(), networks).isEmpty());
+    private static boolean hasErrors(List<NodeView> nodes, boolean networksInUse) {
+        return nodes.stream().anyMatch(view -> !errorOf(view.getNode(), networksInUse).isEmpty());
     }
 
     /**
@@ -98,13 +98,13 @@ final class NodeList implements Command {
      *
      * @param networksInUse true if any node takes part in networks
      */
-    private static String trouble(Node node, boolean networks) {
-        if (!node.getMessage().isEmpty() || !networks) {
+    private static String errorOf(Node node, boolean networksInUse) {
+        if (!node.getMessage().isEmpty() || !networksInUse) {
             return node.getMessage();
         }
         NetworkMembership membership = node.getDescription().getNetworks();
         return membership.getTrouble().isEmpty()
-                ? NodeDocument.detour(membership)
+                ? NodeDocument.conflictingRoute(membership)
                 : "no networks: " + membership.getTrouble();
     }
 

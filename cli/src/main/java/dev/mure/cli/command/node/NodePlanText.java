@@ -17,20 +17,20 @@ final class NodePlanText {
         }
         Table table = new Table().row("TASK", "WOULD");
         for (PlannedDeparture task : plan.getTasksList()) {
-            table.row(task.getName(), fate(task));
+            table.row(task.getName(), describeOutcome(task));
         }
         StringBuilder text = new StringBuilder()
                 .append(plan.getTasksCount() + (plan.getTasksCount() == 1 ? " task" : " tasks"))
                 .append(" would have to leave " + node + ".\n\n")
                 .append(table.print());
-        if (plan.hasEstimate() && blocked(plan) < plan.getTasksCount()) {
+        if (plan.hasEstimate() && countBlocked(plan) < plan.getTasksCount()) {
             text.append("\nEstimated time: " + HumanDuration.about(DockerText.of(plan.getEstimate())) + "\n");
         }
         return text.toString();
     }
 
     /** Counts the tasks that could not be placed on another node. */
-    static int blocked(PlanNodeUpdateResponse plan) {
+    static int countBlocked(PlanNodeUpdateResponse plan) {
         int blocked = 0;
         for (PlannedDeparture task : plan.getTasksList()) {
             blocked += task.getFate() == Fate.STAYS || task.getFate() == Fate.STRANDED ? 1 : 0;
@@ -38,7 +38,7 @@ final class NodePlanText {
         return blocked;
     }
 
-    private static String fate(PlannedDeparture task) {
+    private static String describeOutcome(PlannedDeparture task) {
         return switch (task.getFate()) {
             case MOVES -> "move to " + task.getToNodeName();
             case ENDS -> "stop, and need no successor";

@@ -32,16 +32,16 @@ final class NodeRemove implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         List<String> errors = new ArrayList<>();
-        for (String node : flags.someArguments("NODE")) {
+        for (String node : flags.requireArguments("NODE")) {
             try {
                 boolean release = flags.isSet("--release-volumes");
                 RemoveNodeResponse removed = invocation.client()
-                        .call(RemoveNodeRequest.newBuilder().setRequest(invocation.newRequest(0))
+                        .call(RemoveNodeRequest.newBuilder().setRequest(invocation.newRequestId(0))
                                 .setNode(node).setForce(flags.isSet("--force")).setReleaseVolumes(release).build(),
                                 RemoveNodeResponse.getDefaultInstance());
                 invocation.out().append(node).append('\n');
                 for (VolumeGone volume : removed.getVolumesList()) {
-                    invocation.err().append("mure: ").append(gone(volume, node, release)).append('\n');
+                    invocation.err().append("mure: ").append(describeLostVolume(volume, node, release)).append('\n');
                 }
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND && e.code() != Code.FAILED_PRECONDITION) {
@@ -59,15 +59,15 @@ final class NodeRemove implements Command {
     /**
      * Describes a volume lost with the node, for example {@code volume dbdata went with n2, with the data of db.1; …}.
      */
-    private static String gone(VolumeGone volume, String node, boolean release) {
-        String went = "volume " + volume.getName() + " went with " + node;
+    private static String describeLostVolume(VolumeGone volume, String node, boolean release) {
+        String message = "volume " + volume.getName() + " went with " + node;
         if (volume.getUsersCount() == 0) {
-            return went;
+            return message;
         }
         String users = String.join(", ", volume.getUsersList());
         return release
-                ? went + "; " + users + " may start with an empty one elsewhere"
-                : went + ", with the data of " + users + "; 'mure volume release " + volume.getName()
+                ? message + "; " + users + " may start with an empty one elsewhere"
+                : message + ", with the data of " + users + "; 'mure volume release " + volume.getName()
                         + "' lets it start empty elsewhere";
     }
 }

@@ -30,17 +30,17 @@ final class NodeTasks implements Command {
         Flags flags = invocation.flags();
         List<String> names = flags.arguments().isEmpty() ? List.of("self") : flags.arguments();
         ListTasksRequest filter = TaskList.filter(invocation);
-        List<NodeView> all = invocation.client().call(
+        List<NodeView> nodes = invocation.client().call(
                 ListNodesRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                 ListNodesResponse.getDefaultInstance()).getNodesList();
         List<String> ids = new ArrayList<>();
         List<String> errors = new ArrayList<>();
         for (String name : names) {
-            List<NodeView> found = NodeFinder.named(all, name);
-            if (found.size() != 1) {
-                errors.add(NodeFinder.trouble(name, found));
-            } else if (!ids.contains(found.getFirst().getNode().getId())) {
-                ids.add(found.getFirst().getNode().getId());
+            List<NodeView> matches = NodeFinder.find(nodes, name);
+            if (matches.size() != 1) {
+                errors.add(NodeFinder.errorMessage(name, matches));
+            } else if (!ids.contains(matches.getFirst().getNode().getId())) {
+                ids.add(matches.getFirst().getNode().getId());
             }
         }
         if (!ids.isEmpty()) {
@@ -48,7 +48,7 @@ final class NodeTasks implements Command {
             ListTasksResponse response =
                     invocation.client().call(filter.toBuilder().clearNodes().addAllNodes(ids).build(),
                             ListTasksResponse.getDefaultInstance());
-            StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+            StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
             List<TaskView> tasks = new ArrayList<>();
             for (TaskView task : response.getTasksList()) {
                 if (filter.getNodesCount() == 0 || filter.getNodesList().contains(task.getNodeName())

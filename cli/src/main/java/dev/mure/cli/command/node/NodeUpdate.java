@@ -7,7 +7,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.RemovalWarnings;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
@@ -42,7 +42,7 @@ final class NodeUpdate implements Command {
         Flags flags = invocation.flags();
         String node = flags.onlyArgument("NODE");
         if (!flags.hasOtherThan("--wait", "--quiet", "--plan")) {
-            throw new UsageErrors("nothing to change: give --availability, --label-add, --label-rm or --role");
+            throw new CliUsageException("nothing to change: give --availability, --label-add, --label-rm or --role");
         }
         UpdateNodeRequest.Builder request = UpdateNodeRequest.newBuilder().setNode(node)
                 .addAllAddLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))
@@ -57,7 +57,7 @@ final class NodeUpdate implements Command {
             });
         }
         if (flags.isSet("--wait") && request.getAvailability() != Node.Availability.DRAIN) {
-            throw new UsageErrors("--wait goes with --availability drain: nothing else takes tasks from a node");
+            throw new CliUsageException("--wait goes with --availability drain: nothing else takes tasks from a node");
         }
         String role = flags.value("--role");
         if (role != null) {
@@ -72,15 +72,15 @@ final class NodeUpdate implements Command {
             PlanNodeUpdateResponse plan = invocation.client()
                     .call(PlanNodeUpdateRequest.newBuilder().setUpdate(request).build(),
                             PlanNodeUpdateResponse.getDefaultInstance());
-            warnings.tell(invocation);
+            warnings.print(invocation);
             invocation.out().append(NodePlanText.print(node, plan));
-            return NodePlanText.blocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
+            return NodePlanText.countBlocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
         }
-        int tasks = flags.isSet("--wait") ? DrainFollower.tasksOn(invocation, node) : 0;
+        int tasks = flags.isSet("--wait") ? DrainFollower.countTasks(invocation, node) : 0;
         String id = invocation.client()
-                .call(request.setRequest(invocation.newRequest(0)).build(), UpdateNodeResponse.getDefaultInstance())
+                .call(request.setRequest(invocation.newRequestId(0)).build(), UpdateNodeResponse.getDefaultInstance())
                 .getId();
-        warnings.tell(invocation);
+        warnings.print(invocation);
         invocation.out().append(node).append('\n');
         if (request.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER) {
             RoleChange.warnIfNoManagerJoins(invocation, node, id);

@@ -31,30 +31,30 @@ final class PrettyNode {
             }
         }
         text.append("\nHostname:              \t").append(node.getDescription().getHostname());
-        text.append("\nJoined at:             \t").append(DockerText.utc(node.getMeta().getCreatedAt()));
+        text.append("\nJoined at:             \t").append(DockerText.formatUtc(node.getMeta().getCreatedAt()));
         text.append("\nStatus:");
-        text.append("\n State:\t\t\t").append(DockerText.capital(DockerText.of(node.getState())));
+        text.append("\n State:\t\t\t").append(DockerText.capitalize(DockerText.of(node.getState())));
         if (!node.getMessage().isEmpty()) {
             text.append("\n Message:              \t").append(node.getMessage());
         }
-        text.append("\n Availability:         \t").append(DockerText.capital(DockerText.of(node.getAvailability())));
+        text.append("\n Availability:         \t").append(DockerText.capitalize(DockerText.of(node.getAvailability())));
         if (node.hasManager()) {
             appendManager(text, view);
         }
         if (node.hasDescription()) {
             appendDescription(text, node.getDescription());
         }
-        String trouble = node.getDescription().getNetworks().getTrouble();
+        String networkError = node.getDescription().getNetworks().getTrouble();
         for (ClosedPort port : node.getDescription().getClosedPortsList()) {
             text.append("\nClosed Port:\t\t").append(port.getNumber()).append('/')
                     .append(DockerText.of(port.getProtocol())).append(": ").append(port.getReason());
         }
-        if (!trouble.isEmpty()) {
-            text.append("\nNetworks:\t\tnone: ").append(trouble);
+        if (!networkError.isEmpty()) {
+            text.append("\nNetworks:\t\tnone: ").append(networkError);
         } else if (node.getMeshNumber() > 0) {
             text.append("\nNetworks:\t\tas number ").append(node.getMeshNumber());
-            String detour = NodeDocument.detour(node.getDescription().getNetworks());
-            text.append(detour.isEmpty() ? "" : ", but ").append(detour);
+            String routeWarning = NodeDocument.conflictingRoute(node.getDescription().getNetworks());
+            text.append(routeWarning.isEmpty() ? "" : ", but ").append(routeWarning);
         }
         return text.append("\n\n").toString();
     }
@@ -72,8 +72,8 @@ final class PrettyNode {
         text.append("\n Operating System:\t").append(description.getOs());
         text.append("\n Architecture:\t\t").append(description.getArchitecture());
         text.append("\nResources:");
-        text.append("\n CPUs:\t\t\t").append(CpuAmount.print(description.getNanoCpus()));
-        text.append("\n Memory:\t\t").append(ByteSize.print(description.getMemoryBytes()));
+        text.append("\n CPUs:\t\t\t").append(CpuAmount.format(description.getNanoCpus()));
+        text.append("\n Memory:\t\t").append(ByteSize.format(description.getMemoryBytes()));
         text.append("\nEngine Version:\t\t").append(description.getEngineVersion());
         if (!description.getTrafficAddress().isEmpty()) {
             text.append("\nTraffic Address:\t").append(description.getTrafficAddress());

@@ -27,8 +27,8 @@ import picocli.CommandLine.Model.CommandSpec;
  */
 record RoleChange(CertificateRole role) implements Command {
     /** Time within which a standby manager joins. */
-    private static final Duration JOINS = Duration.ofSeconds(8);
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(8);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     @Override
     public CommandSpec spec() {
@@ -45,9 +45,9 @@ record RoleChange(CertificateRole role) implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         List<String> errors = new ArrayList<>();
-        for (String node : invocation.flags().someArguments("NODE")) {
+        for (String node : invocation.flags().requireArguments("NODE")) {
             try {
-                change(invocation, node);
+                changeRole(invocation, node);
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND && e.code() != Code.FAILED_PRECONDITION
                         && e.code() != Code.INVALID_ARGUMENT) {
@@ -62,7 +62,7 @@ record RoleChange(CertificateRole role) implements Command {
         return errors.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    private void change(Invocation invocation, String node) {
+    private void changeRole(Invocation invocation, String node) {
         boolean promotion = role == CertificateRole.CERTIFICATE_ROLE_MANAGER;
         NodeView before = find(invocation, node);
         if (before != null && before.getNode().hasManager() == promotion
@@ -72,7 +72,7 @@ record RoleChange(CertificateRole role) implements Command {
             return;
         }
         String id = invocation.client().call(UpdateNodeRequest.newBuilder()
-                .setRequest(invocation.newRequest(0)).setNode(node).setRole(role).build(),
+                .setRequest(invocation.newRequestId(0)).setNode(node).setRole(role).build(),
                 UpdateNodeResponse.getDefaultInstance()).getId();
         if (promotion) {
             invocation.out().append("Node ").append(node).append(" promoted to a manager in the swarm.\n");
@@ -84,7 +84,7 @@ record RoleChange(CertificateRole role) implements Command {
 
     /** Waits for a manager to join from the promoted node, and prints instructions if none does. */
     static void warnIfNoManagerJoins(Invocation invocation, String node, String id) {
-        Deadline deadline = Deadline.in(JOINS, invocation.environment().time()::nanoTime);
+        Deadline deadline = Deadline.after(JOIN_TIMEOUT, invocation.environment().time()::nanoTime);
         while (true) {
             List<NodeView> nodes = invocation.client()
                     .call(ListNodesRequest.getDefaultInstance(), ListNodesResponse.getDefaultInstance()).getNodesList();
@@ -97,13 +97,13 @@ record RoleChange(CertificateRole role) implements Command {
                     manager = view.getNode().getManager().getGrpcAddress();
                 }
             }
-            if (deadline.isOver()) {
+            if (deadline.isExpired()) {
                 invocation.err().append("mure: no manager has joined from ").append(node)
                         .append(" yet: if none runs there, start one on its data directory with 'mure manager --join ")
                         .append(manager).append("'\n");
                 return;
             }
-            invocation.environment().time().pause(LOOK);
+            invocation.environment().time().sleep(POLL_INTERVAL);
         }
     }
 

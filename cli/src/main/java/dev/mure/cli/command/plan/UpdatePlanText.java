@@ -33,7 +33,7 @@ public final class UpdatePlanText {
         StringBuilder text = new StringBuilder();
         appendLines(text, "Differences:", plan.getDifferencesList());
         if (plan.getWavesCount() > 0) {
-            text.append("\nWaves:\n").append(waves(service, plan.getWavesList()).print());
+            text.append("\nWaves:\n").append(waveTable(service, plan.getWavesList()).print());
             if (plan.getSlotsLeftOut() > 0) {
                 text.append("and ").append(Integer.toUnsignedString(plan.getSlotsLeftOut())).append(" more slots\n");
             }
@@ -48,14 +48,14 @@ public final class UpdatePlanText {
         }
         if (plan.hasShutdownDelay()) {
             text.append(plan.getWavesCount() > 0 ? "" : "\n").append("Shutdown delay: old tasks keep serving for ")
-                    .append(GoDuration.print(DockerText.of(plan.getShutdownDelay())))
+                    .append(GoDuration.format(DockerText.of(plan.getShutdownDelay())))
                     .append(" before their stop signal\n");
         }
         appendLines(text, "Blockers:", plan.getBlockersList());
         return text.toString();
     }
 
-    private static Table waves(String service, List<PlannedWave> waves) {
+    private static Table waveTable(String service, List<PlannedWave> waves) {
         Table table = new Table().row("WAVE", "SLOT", "FROM", "TO", "ORDER");
         for (int i = 0; i < waves.size(); i++) {
             String number = Integer.toString(i + 1);

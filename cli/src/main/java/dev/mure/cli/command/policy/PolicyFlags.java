@@ -26,13 +26,13 @@ public enum PolicyFlags {
     CURRENT("--", "the rollout", "");
 
     private final String prefix;
-    private final String what;
+    private final String subject;
     /** Field path of the policy within the message that the flags change. */
     private final String path;
 
-    PolicyFlags(String prefix, String what, String path) {
+    PolicyFlags(String prefix, String subject, String path) {
         this.prefix = prefix;
-        this.what = what;
+        this.subject = subject;
         this.path = path;
     }
 
@@ -51,27 +51,27 @@ public enum PolicyFlags {
     private List<FieldFlag> limits() {
         return List.of(
                 new FieldFlag("", prefix + "parallelism", "N|P%",
-                        "Tasks replaced at once in " + what + ", or percent of all; 0 = all." + byDefault("1"),
-                        path + "parallelism", PolicyFlags::slots),
+                        "Tasks replaced at once in " + subject + ", or percent of all; 0 = all." + defaultNote("1"),
+                        path + "parallelism", PolicyFlags::parseSlots),
                 flag("delay", "DURATION",
-                        "Pause after each task before its place is taken by the next: 10s, 1m30s." + byDefault("0s")),
+                        "Pause after each task before its place is taken by the next: 10s, 1m30s." + defaultNote("0s")),
                 flag("monitor", "DURATION",
-                        "How long to watch after each started task before " + what + " may complete."
-                                + byDefault("5s, also for 0s")),
+                        "How long to watch after each started task before " + subject + " may complete."
+                                + defaultNote("5s, also for 0s")),
                 new FieldFlag("", prefix + "failure-action", "ACTION",
-                        "What to do when too many tasks fail in " + what + ": "
+                        "What to do when too many tasks fail in " + subject + ": "
                                 + (this == ROLLBACK ? "pause or continue." : "pause, continue or rollback.")
-                                + byDefault("pause"),
-                        path + "failure_action", this::failureAction),
+                                + defaultNote("pause"),
+                        path + "failure_action", this::parseFailureAction),
                 flag("max-failure-ratio", "RATIO",
-                        "Share of tasks, 0 to 1, that may fail in " + what + " before that is done." + byDefault("0")),
+                        "Share of tasks, 0 to 1, that may fail in " + subject + " before that is done." + defaultNote("0")),
                 flag("min-healthy", "DURATION",
-                        "A new task is good when it has been running, and healthy, for so long." + byDefault("0s")),
+                        "A new task is good when it has been running, and healthy, for so long." + defaultNote("0s")),
                 flag("start-deadline", "DURATION",
-                        "A task that is not good after so long has failed." + byDefault("5m, also for 0s")),
+                        "A task that is not good after so long has failed." + defaultNote("5m, also for 0s")),
                 flag("progress-deadline", "DURATION",
-                        "Without a task that gets good for so long, " + what + " stops, delays not counted."
-                                + byDefault("10m, also for 0s")));
+                        "Without a task that gets good for so long, " + subject + " stops, delays not counted."
+                                + defaultNote("10m, also for 0s")));
     }
 
     /** Returns the definitions of all flags. */
@@ -82,12 +82,12 @@ public enum PolicyFlags {
         if (this == UPDATE) {
             flags.add(new FieldFlag("", prefix + "canary", "N|P%",
                     "Pause after the first N tasks or P percent until the rollout is promoted; 0 = no canary (default).",
-                    path + "canary", PolicyFlags::slots));
+                    path + "canary", PolicyFlags::parseSlots));
             flags.add(flag("canary-wait", "DURATION",
                     "Promote the canary by itself when it has been good for so long; 0s = wait for you (default)."));
             flags.add(new FieldFlag("", prefix + "pause-after", "LIST",
                     "Pause whenever so many tasks are done, for example 1,25%; empty = never (default).",
-                    path + "pause_after", PolicyFlags::stages));
+                    path + "pause_after", PolicyFlags::parseStages));
         }
         return flags;
     }
@@ -97,12 +97,12 @@ public enum PolicyFlags {
         return FieldFlag.of(prefix + name, label, description, path + name.replace('-', '_'));
     }
 
-    private String byDefault(String value) {
+    private String defaultNote(String value) {
         return this == CURRENT ? "" : " Default " + value + ".";
     }
 
     /** True if any of the flags was given. */
-    public boolean areGiven(Flags flags) {
+    public boolean anyGiven(Flags flags) {
         return all().stream().anyMatch(flag -> flags.has(flag.name()));
     }
 
@@ -119,23 +119,23 @@ public enum PolicyFlags {
         limits().forEach(flag -> flag.apply(flags, changes));
     }
 
-    private Object failureAction(Flags flags, String name, FieldDescriptor field) {
+    private Object parseFailureAction(Flags flags, String name, FieldDescriptor field) {
         List<EnumValueDescriptor> actions = field.getEnumType().getValues();
         // A failed rollback cannot itself be rolled back.
-        return FieldFlag.choice(flags, name, this == ROLLBACK
+        return FieldFlag.parseEnum(flags, name, this == ROLLBACK
                 ? actions.subList(0, UpdateConfig.FailureAction.ROLLBACK_VALUE)
                 : actions);
     }
 
-    private static Object slots(Flags flags, String name, FieldDescriptor field) {
-        return atLeastOne(name, flags.share(name), true);
+    private static Object parseSlots(Flags flags, String name, FieldDescriptor field) {
+        return requireAtLeastOne(name, flags.share(name), true);
     }
 
-    private static Object stages(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseStages(Flags flags, String name, FieldDescriptor field) {
         List<Share> stages = new ArrayList<>();
         String text = String.valueOf(flags.value(name));
         for (String stage : text.isEmpty() ? new String[0] : text.split(",", -1)) {
-            stages.add(atLeastOne(name, Flags.share(name, stage.strip()), false));
+            stages.add(requireAtLeastOne(name, Flags.share(name, stage.strip()), false));
         }
         return stages;
     }
@@ -144,10 +144,10 @@ public enum PolicyFlags {
      * Validates a share. Rejects 0%, because it looks like none but would be rounded up, and rejects 0 unless it has a
      * special meaning.
      */
-    private static Share atLeastOne(String flag, Share share, boolean zeroMeansSomething) {
-        if (ShareText.isZero(share) && (share.getKindCase() == Share.KindCase.PERCENT || !zeroMeansSomething)) {
-            throw Flags.invalid(flag, ShareText.print(share),
-                    zeroMeansSomething
+    private static Share requireAtLeastOne(String flag, Share share, boolean allowZero) {
+        if (ShareText.isZero(share) && (share.getKindCase() == Share.KindCase.PERCENT || !allowZero)) {
+            throw Flags.invalid(flag, ShareText.format(share),
+                    allowZero
                             ? ShareText.EXPECTED + ", from 1%"
                             : "whole numbers from 1 or percentages from 1%, with commas between");
         }

@@ -9,8 +9,8 @@ import java.time.Duration;
 /** Formats a rollout policy as human-readable text. */
 public final class PolicyText {
     /** The schema's defaults; values equal to them are not printed. */
-    private static final Duration START_DEADLINE = Duration.ofMinutes(5);
-    private static final Duration PROGRESS_DEADLINE = Duration.ofMinutes(10);
+    private static final Duration DEFAULT_START_DEADLINE = Duration.ofMinutes(5);
+    private static final Duration DEFAULT_PROGRESS_DEADLINE = Duration.ofMinutes(10);
 
     private PolicyText() {}
 
@@ -21,58 +21,58 @@ public final class PolicyText {
      * @param heading {@code UpdateConfig} or {@code RollbackConfig}
      * @param orderPrefix {@code Update} or {@code Rollback}, the start of the line for the order
      */
-    public static String lines(String heading, String order, UpdateConfig policy) {
+    public static String lines(String heading, String orderPrefix, UpdateConfig policy) {
         StringBuilder text = new StringBuilder();
         text.append('\n').append(heading).append(':');
         text.append("\n Parallelism:\t")
-                .append(policy.hasParallelism() ? ShareText.print(policy.getParallelism()) : "1");
+                .append(policy.hasParallelism() ? ShareText.format(policy.getParallelism()) : "1");
         if (!DockerText.of(policy.getDelay()).isZero()) {
-            text.append("\n Delay:\t\t").append(GoDuration.print(DockerText.of(policy.getDelay())));
+            text.append("\n Delay:\t\t").append(GoDuration.format(DockerText.of(policy.getDelay())));
         }
         text.append("\n On failure:\t").append(DockerText.of(policy.getFailureAction()));
-        text.append("\n Monitoring Period: ").append(GoDuration.print(DockerText.of(policy.getMonitor())));
+        text.append("\n Monitoring Period: ").append(GoDuration.format(DockerText.of(policy.getMonitor())));
         text.append("\n Max failure ratio: ").append(DockerText.decimal(policy.getMaxFailureRatio()).toPlainString());
-        text.append("\n ").append(pad(order + " order:")).append(DockerText.of(policy.getOrder()));
-        append(text, "Min healthy:", DockerText.of(policy.getMinHealthy()), Duration.ZERO);
-        append(text, "Start deadline:", DockerText.of(policy.getStartDeadline()), START_DEADLINE);
-        append(text, "Progress deadline:", DockerText.of(policy.getProgressDeadline()), PROGRESS_DEADLINE);
+        text.append("\n ").append(pad(orderPrefix + " order:")).append(DockerText.of(policy.getOrder()));
+        appendUnlessDefault(text, "Min healthy:", DockerText.of(policy.getMinHealthy()), Duration.ZERO);
+        appendUnlessDefault(text, "Start deadline:", DockerText.of(policy.getStartDeadline()), DEFAULT_START_DEADLINE);
+        appendUnlessDefault(text, "Progress deadline:", DockerText.of(policy.getProgressDeadline()), DEFAULT_PROGRESS_DEADLINE);
         if (policy.hasCanary()) {
-            text.append("\n ").append(pad("Canary:")).append(ShareText.print(policy.getCanary()));
+            text.append("\n ").append(pad("Canary:")).append(ShareText.format(policy.getCanary()));
         }
-        append(text, "Canary wait:", DockerText.of(policy.getCanaryWait()), Duration.ZERO);
+        appendUnlessDefault(text, "Canary wait:", DockerText.of(policy.getCanaryWait()), Duration.ZERO);
         if (policy.getPauseAfterCount() > 0) {
-            text.append("\n ").append(pad("Pause after:")).append(ShareText.print(policy.getPauseAfterList()));
+            text.append("\n ").append(pad("Pause after:")).append(ShareText.format(policy.getPauseAfterList()));
         }
         return text.toString();
     }
 
     /** Formats the policy as one line: {@code parallelism 2, delay 10s, monitor 5s, on failure rollback, …}. */
-    public static String inOneLine(UpdateConfig policy) {
+    public static String oneLine(UpdateConfig policy) {
         StringBuilder text = new StringBuilder();
-        boolean all = policy.hasParallelism() && ShareText.isZero(policy.getParallelism());
+        boolean unlimited = policy.hasParallelism() && ShareText.isZero(policy.getParallelism());
         text.append("parallelism ")
-                .append(all ? "all" : policy.hasParallelism() ? ShareText.print(policy.getParallelism()) : "1");
-        appendWords(text, "delay", policy.getDelay());
-        appendWords(text, "monitor", policy.getMonitor());
+                .append(unlimited ? "all" : policy.hasParallelism() ? ShareText.format(policy.getParallelism()) : "1");
+        appendUnlessZero(text, "delay", policy.getDelay());
+        appendUnlessZero(text, "monitor", policy.getMonitor());
         text.append(", on failure ").append(DockerText.of(policy.getFailureAction()));
         text.append(", max failure ratio ").append(DockerText.decimal(policy.getMaxFailureRatio()).toPlainString());
         text.append(", ").append(DockerText.of(policy.getOrder()));
-        appendWords(text, "min healthy", policy.getMinHealthy());
-        appendWords(text, "start deadline", policy.getStartDeadline());
-        appendWords(text, "progress deadline", policy.getProgressDeadline());
+        appendUnlessZero(text, "min healthy", policy.getMinHealthy());
+        appendUnlessZero(text, "start deadline", policy.getStartDeadline());
+        appendUnlessZero(text, "progress deadline", policy.getProgressDeadline());
         return text.toString();
     }
 
-    private static void append(StringBuilder text, String name, Duration value, Duration usual) {
-        if (!value.isZero() && !value.equals(usual)) {
-            text.append("\n ").append(pad(name)).append(GoDuration.print(value));
+    private static void appendUnlessDefault(StringBuilder text, String name, Duration value, Duration defaultValue) {
+        if (!value.isZero() && !value.equals(defaultValue)) {
+            text.append("\n ").append(pad(name)).append(GoDuration.format(value));
         }
     }
 
-    private static void appendWords(StringBuilder text, String name, com.google.protobuf.Duration duration) {
+    private static void appendUnlessZero(StringBuilder text, String name, com.google.protobuf.Duration duration) {
         Duration value = DockerText.of(duration);
         if (!value.isZero()) {
-            text.append(", ").append(name).append(' ').append(GoDuration.print(value));
+            text.append(", ").append(name).append(' ').append(GoDuration.format(value));
         }
     }
 

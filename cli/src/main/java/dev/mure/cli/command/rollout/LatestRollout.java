@@ -18,12 +18,12 @@ import dev.mure.v1.RolloutView;
 record LatestRollout(RolloutView view, long index, long clockMillis) {
 
     /** Fetches the rollout; fails if the service has none. */
-    static LatestRollout of(Invocation invocation, String service) {
+    static LatestRollout fetch(Invocation invocation, String service) {
         ListRolloutsResponse response =
                 invocation.client().call(ListRolloutsRequest.newBuilder().addServices(service)
                         .setConsistency(StaleReads.consistency(invocation.flags())).build(),
                         ListRolloutsResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         if (response.getRolloutsCount() == 0) {
             throw new CommandException(ExitCode.FAILURE, "service " + service + " has no rollout");
         }

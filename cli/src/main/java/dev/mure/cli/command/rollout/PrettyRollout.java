@@ -49,27 +49,27 @@ final class PrettyRollout {
     }
 
     String print(Instant now) {
-        line("Service", view.getServiceName());
+        appendLine("Service", view.getServiceName());
         String cause = DockerText.of(rollout.getPauseCause());
-        line("State", DockerText.of(rollout.getState()) + (cause.isEmpty() ? "" : " (" + cause + ")"));
-        line("Message", rollout.getMessage());
-        line("Revision", rollout.getFromRevision() + " -> " + rollout.getToRevision());
-        line("Image", image(rollout.getFromRevision()) + " -> " + image(rollout.getToRevision()));
-        line("Started", HumanDuration.ago(DockerText.since(rollout.getStartedAt(), now)));
+        appendLine("State", DockerText.of(rollout.getState()) + (cause.isEmpty() ? "" : " (" + cause + ")"));
+        appendLine("Message", rollout.getMessage());
+        appendLine("Revision", rollout.getFromRevision() + " -> " + rollout.getToRevision());
+        appendLine("Image", image(rollout.getFromRevision()) + " -> " + image(rollout.getToRevision()));
+        appendLine("Started", HumanDuration.ago(DockerText.since(rollout.getStartedAt(), now)));
         if (rollout.hasCompletedAt()) {
-            line("Completed", HumanDuration.ago(DockerText.since(rollout.getCompletedAt(), now)));
+            appendLine("Completed", HumanDuration.ago(DockerText.since(rollout.getCompletedAt(), now)));
         }
-        line("Progress", view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in work, "
+        appendLine("Progress", view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in work, "
                 + view.getFailed() + " failed");
         if (view.hasEstimate()) {
-            line("Estimate", "about " + seconds(DockerText.of(view.getEstimate()).toMillis()) + " left");
+            appendLine("Estimate", "about " + formatSeconds(DockerText.of(view.getEstimate()).toMillis()) + " left");
         }
-        String stages = stages();
+        String stages = formatStages();
         if (!stages.isEmpty()) {
-            line("Stages", stages);
+            appendLine("Stages", stages);
         }
-        line("Policy", PolicyText.inOneLine(rollout.getPolicy()));
-        appendSlotsInWork();
+        appendLine("Policy", PolicyText.oneLine(rollout.getPolicy()));
+        appendSlotsInProgress();
         appendWaiting();
         if (FailureReport.isKnown(rollout.getFailure())) {
             appendFailure(rollout.getFailure());
@@ -77,22 +77,22 @@ final class PrettyRollout {
         return text.toString();
     }
 
-    private void line(String heading, String value) {
+    private void appendLine(String heading, String value) {
         text.append(heading).append(':').append(" ".repeat(HEADING_WIDTH - heading.length())).append(value)
                 .append('\n');
     }
 
     private String image(long revision) {
-        for (RevisionView known : revisions) {
-            if (known.getRevision().getNumber() == revision) {
-                return DockerText.familiar(known.getRevision().getTask().getContainer().getImage());
+        for (RevisionView candidate : revisions) {
+            if (candidate.getRevision().getNumber() == revision) {
+                return DockerText.withoutDigest(candidate.getRevision().getTask().getContainer().getImage());
             }
         }
         return "(forgotten)";
     }
 
     /** Formats the stages, for example {@code canary 1 (passed), 25% (next), 50%}. */
-    private String stages() {
+    private String formatStages() {
         UpdateConfig policy = rollout.getPolicy();
         List<Share> shares = new ArrayList<>();
         if (policy.hasCanary()) {
@@ -102,13 +102,13 @@ final class PrettyRollout {
         StringBuilder stages = new StringBuilder();
         boolean nextFound = false;
         for (int i = 0; i < shares.size(); i++) {
-            boolean passed = rollout.getPromoted() || slots(shares.get(i)) <= rollout.getReleasedSlots();
+            boolean passed = rollout.getPromoted() || slotCount(shares.get(i)) <= rollout.getReleasedSlots();
             stages.append(stages.isEmpty() ? "" : ", ").append(i == 0 && policy.hasCanary() ? "canary " : "")
-                    .append(ShareText.print(shares.get(i))).append(passed ? " (passed)" : nextFound ? "" : " (next)");
+                    .append(ShareText.format(shares.get(i))).append(passed ? " (passed)" : nextFound ? "" : " (next)");
             nextFound |= !passed;
         }
         if (rollout.getCanaryUntilClockMillis() > 0) {
-            stages.append(", goes on by itself in ").append(left(rollout.getCanaryUntilClockMillis()));
+            stages.append(", goes on by itself in ").append(timeUntil(rollout.getCanaryUntilClockMillis()));
         }
         if (rollout.getStepUntilSlots() > 0) {
             stages.append(stages.isEmpty() ? "" : ", ").append("pauses when ").append(rollout.getStepUntilSlots())
@@ -118,18 +118,18 @@ final class PrettyRollout {
     }
 
     /** Converts a share to a number of this service's slots, rounded up. */
-    private long slots(Share share) {
+    private long slotCount(Share share) {
         return share.getKindCase() == Share.KindCase.PERCENT
                 ? ((long) view.getSlots() * share.getPercent() + 99) / 100
                 : share.getCount();
     }
 
-    private void appendSlotsInWork() {
+    private void appendSlotsInProgress() {
         Table table = new Table();
         boolean any = false;
         for (SlotProgress slot : rollout.getSlotsList()) {
             if (slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0) {
-                table.row("  " + view.getServiceName() + "." + slot.getSlot(), task(slot.getSlot()), details(slot));
+                table.row("  " + view.getServiceName() + "." + slot.getSlot(), describeTask(slot.getSlot()), describeSlot(slot));
                 any = true;
             }
         }
@@ -139,7 +139,7 @@ final class PrettyRollout {
     }
 
     /** Describes the newest task of a slot, for example {@code starting on h2}. */
-    private String task(int slot) {
+    private String describeTask(int slot) {
         for (TaskView candidate : tasks) {
             Task task = candidate.getTask();
             if (task.getSlot() == slot) {
@@ -150,7 +150,7 @@ final class PrettyRollout {
         return "no task";
     }
 
-    private String details(SlotProgress slot) {
+    private String describeSlot(SlotProgress slot) {
         StringBuilder details = new StringBuilder(DockerText.of(slot.getOrder()));
         if (!slot.getOrderReason().isEmpty()) {
             details.append(" (").append(slot.getOrderReason()).append(')');
@@ -159,10 +159,10 @@ final class PrettyRollout {
             details.append(", ").append(slot.getInfrastructureFailures()).append(" infrastructure failures");
         }
         if (slot.getRetryClockMillis() > 0) {
-            details.append(", next try in ").append(left(slot.getRetryClockMillis()));
+            details.append(", next try in ").append(timeUntil(slot.getRetryClockMillis()));
         }
         if (slot.getDeadlineClockMillis() > 0) {
-            details.append(", deadline in ").append(left(slot.getDeadlineClockMillis()));
+            details.append(", deadline in ").append(timeUntil(slot.getDeadlineClockMillis()));
         }
         return details.toString();
     }
@@ -192,12 +192,12 @@ final class PrettyRollout {
         text.append('\n');
     }
 
-    private String left(long untilClockMillis) {
-        return seconds(untilClockMillis - clockMillis);
+    private String timeUntil(long untilClockMillis) {
+        return formatSeconds(untilClockMillis - clockMillis);
     }
 
     /** Formats a duration rounded up to whole seconds; at least 1s, even if it is already due. */
-    private static String seconds(long millis) {
-        return GoDuration.print(Duration.ofSeconds(Math.max(1, (millis + 999) / 1000)));
+    private static String formatSeconds(long millis) {
+        return GoDuration.format(Duration.ofSeconds(Math.max(1, (millis + 999) / 1000)));
     }
 }

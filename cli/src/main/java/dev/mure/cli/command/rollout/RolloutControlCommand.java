@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
  * @param action the request, with only its action set
  * @param confirmation the text printed after the service name
  */
-record RolloutControlCommand(String description, String details, ControlRolloutRequest action, String done)
+record RolloutControlCommand(String description, String details, ControlRolloutRequest action, String confirmation)
         implements
             Command {
 
@@ -54,7 +54,7 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
         String service = invocation.flags().onlyArgument("SERVICE");
         return !action.hasPause() && invocation.flags().isSet("--plan")
                 ? plan(invocation, service, action.toBuilder())
-                : steer(invocation, service, action.toBuilder(), done);
+                : sendAndConfirm(invocation, service, action.toBuilder(), confirmation);
     }
 
     /** Prints the plan for the request without executing it. */
@@ -70,15 +70,15 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
      * @param action the request, with only its action set
      * @param confirmation the text printed after the service name
      */
-    static ExitCode steer(Invocation invocation, String service, ControlRolloutRequest.Builder action, String done) {
+    static ExitCode sendAndConfirm(Invocation invocation, String service, ControlRolloutRequest.Builder action, String confirmation) {
         send(invocation, service, action);
-        invocation.out().append(service).append(' ').append(done).append('\n');
+        invocation.out().append(service).append(' ').append(confirmation).append('\n');
         return ExitCode.OK;
     }
 
     static ControlRolloutResponse send(Invocation invocation, String service, ControlRolloutRequest.Builder action) {
         return invocation.client()
-                .call(action.setRequest(invocation.newRequest(0)).setService(service).build(),
+                .call(action.setRequest(invocation.newRequestId(0)).setService(service).build(),
                         ControlRolloutResponse.getDefaultInstance());
     }
 }

@@ -37,14 +37,14 @@ final class RolloutList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, "service", "state");
-        List<String> states = states(filters);
+        List<String> states = parseStates(filters);
         List<RolloutView> rollouts = new ArrayList<>();
         ListRolloutsResponse response = invocation.client().call(ListRolloutsRequest.newBuilder()
-                .addAllServices(filters.of("service")).setConsistency(StaleReads.consistency(flags)).build(),
+                .addAllServices(filters.valuesOf("service")).setConsistency(StaleReads.consistency(flags)).build(),
                 ListRolloutsResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         for (RolloutView view : response.getRolloutsList()) {
             if (states.isEmpty() || states.contains(DockerText.of(view.getRollout().getState()))) {
                 rollouts.add(view);
@@ -60,20 +60,20 @@ final class RolloutList implements Command {
         return FormatFlags.print(listing(rollouts, invocation), invocation);
     }
 
-    private static List<String> states(FilterFlag filters) {
+    private static List<String> parseStates(FilterFlag filters) {
         List<String> states = new ArrayList<>();
-        for (String wanted : filters.of("state")) {
-            String word = wanted.toLowerCase(Locale.ROOT);
+        for (String value : filters.valuesOf("state")) {
+            String normalized = value.toLowerCase(Locale.ROOT);
             boolean known = false;
             for (RolloutState state : RolloutState.values()) {
                 known |= state != RolloutState.UNRECOGNIZED && state != RolloutState.ROLLOUT_STATE_UNSPECIFIED
-                        && DockerText.of(state).equals(word);
+                        && DockerText.of(state).equals(normalized);
             }
             if (!known) {
-                throw Flags.invalid("--filter state", wanted, "updating, paused, completed, rollback_started, "
+                throw Flags.invalid("--filter state", value, "updating, paused, completed, rollback_started, "
                         + "rollback_paused or rollback_completed");
             }
-            states.add(word);
+            states.add(normalized);
         }
         return states;
     }
@@ -94,7 +94,7 @@ final class RolloutList implements Command {
                     Integer.toString(view.getInWork()), Integer.toString(view.getFailed()),
                     HumanDuration.ago(DockerText.since(rollout.getStartedAt(), invocation.environment().time().now())),
                     view.hasEstimate()
-                            ? GoDuration.print(Duration.ofSeconds(Math.max(1, view.getEstimate().getSeconds())))
+                            ? GoDuration.format(Duration.ofSeconds(Math.max(1, view.getEstimate().getSeconds())))
                             : "",
                     DockerText.of(rollout.getPauseCause()), rollout.getMessage());
         }

@@ -6,7 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.ControlRolloutRequest;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -24,11 +24,11 @@ final class RolloutSet implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
-        if (!PolicyFlags.CURRENT.areGiven(flags)) {
-            throw new UsageErrors("nothing to change: give at least one flag, for example --parallelism 2");
+        if (!PolicyFlags.CURRENT.anyGiven(flags)) {
+            throw new CliUsageException("nothing to change: give at least one flag, for example --parallelism 2");
         }
         ControlRolloutRequest.Builder request = ControlRolloutRequest.newBuilder();
         PolicyFlags.CURRENT.apply(flags, request.getSetBuilder());
-        return RolloutControlCommand.steer(invocation, service, request, "changed");
+        return RolloutControlCommand.sendAndConfirm(invocation, service, request, "changed");
     }
 }

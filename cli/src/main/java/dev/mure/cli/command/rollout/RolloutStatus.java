@@ -26,8 +26,8 @@ final class RolloutStatus implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        LatestRollout newest = LatestRollout.of(invocation, service);
-        String id = newest.view().getRollout().getServiceId();
+        LatestRollout latest = LatestRollout.fetch(invocation, service);
+        String id = latest.view().getRollout().getServiceId();
         Consistency consistency = StaleReads.consistency(invocation.flags());
         List<RevisionView> revisions = invocation.client().call(
                 ListRevisionsRequest.newBuilder().setService(id).setConsistency(consistency).build(),
@@ -36,7 +36,7 @@ final class RolloutStatus implements Command {
         List<TaskView> tasks = invocation.client().call(
                 ListTasksRequest.newBuilder().addServices(id).setConsistency(consistency).build(),
                 ListTasksResponse.getDefaultInstance()).getTasksList();
-        invocation.out().append(new PrettyRollout(newest.view(), newest.clockMillis(), revisions, tasks)
+        invocation.out().append(new PrettyRollout(latest.view(), latest.clockMillis(), revisions, tasks)
                 .print(invocation.environment().time().now()));
         return ExitCode.OK;
     }

@@ -6,7 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.StepRollout;
 import java.util.List;
@@ -24,9 +24,9 @@ final class RolloutStep implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> arguments = invocation.flags().someArguments("SERVICE");
+        List<String> arguments = invocation.flags().requireArguments("SERVICE");
         if (arguments.size() > 2) {
-            throw new UsageErrors("unexpected argument \"" + arguments.get(2) + "\"");
+            throw new CliUsageException("unexpected argument \"" + arguments.get(2) + "\"");
         }
         int slots = arguments.size() == 1 ? 1 : Flags.count("N", arguments.get(1), MAX_SLOTS);
         if (slots == 0) {
@@ -37,7 +37,7 @@ final class RolloutStep implements Command {
         if (invocation.flags().isSet("--plan")) {
             return RolloutControlCommand.plan(invocation, arguments.getFirst(), step);
         }
-        return RolloutControlCommand.steer(invocation, arguments.getFirst(), step,
+        return RolloutControlCommand.sendAndConfirm(invocation, arguments.getFirst(), step,
                 "goes on for " + slots + (slots == 1 ? " task" : " tasks"));
     }
 }

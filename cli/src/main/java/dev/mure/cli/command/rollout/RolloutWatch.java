@@ -3,7 +3,7 @@ package dev.mure.cli.command.rollout;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.follow.FollowOptions;
+import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.v1.Rollout;
@@ -22,10 +22,10 @@ final class RolloutWatch implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String service = invocation.flags().onlyArgument("SERVICE");
-        LatestRollout newest = LatestRollout.of(invocation, service);
-        Rollout rollout = newest.view().getRollout();
+        LatestRollout latest = LatestRollout.fetch(invocation, service);
+        Rollout rollout = latest.view().getRollout();
         invocation.out().append(service + ": revision " + rollout.getFromRevision() + " -> "
                 + rollout.getToRevision() + "\n");
-        return FollowOptions.of(invocation, service, rollout.getServiceId(), newest.index(), new ConvergenceGoal.RolloutOver());
+        return ChangeFollower.follow(invocation, service, rollout.getServiceId(), latest.index(), new ConvergenceGoal.RolloutFinished());
     }
 }

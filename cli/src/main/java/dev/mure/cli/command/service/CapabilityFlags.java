@@ -28,8 +28,8 @@ final class CapabilityFlags {
         if (!flags.has(ADD) && !flags.has(DROP)) {
             return;
         }
-        Set<String> toAdd = Capabilities.named(flags.values(ADD));
-        Set<String> toDrop = Capabilities.named(flags.values(DROP));
+        Set<String> toAdd = Capabilities.normalize(flags.values(ADD));
+        Set<String> toDrop = Capabilities.normalize(flags.values(DROP));
         Set<String> added = new TreeSet<>(container.getCapabilityAddList());
         Set<String> dropped = new TreeSet<>(container.getCapabilityDropList());
         if (toAdd.remove(Capabilities.RESET)) {
@@ -39,21 +39,21 @@ final class CapabilityFlags {
             dropped.clear();
         }
         toDrop.removeAll(toAdd);
-        Set<String> undropped = both(toAdd, dropped);
-        Set<String> unadded = both(toDrop, added);
+        Set<String> cancelledDrops = intersection(toAdd, dropped);
+        Set<String> cancelledAdds = intersection(toDrop, added);
         dropped.removeAll(toAdd);
         added.removeAll(toDrop);
-        toAdd.removeAll(undropped);
-        toDrop.removeAll(unadded);
+        toAdd.removeAll(cancelledDrops);
+        toDrop.removeAll(cancelledAdds);
         added.addAll(toAdd);
         dropped.addAll(toDrop);
-        container.clearCapabilityAdd().addAllCapabilityAdd(Capabilities.shortest(added))
-                .clearCapabilityDrop().addAllCapabilityDrop(Capabilities.shortest(dropped));
+        container.clearCapabilityAdd().addAllCapabilityAdd(Capabilities.collapseAll(added))
+                .clearCapabilityDrop().addAllCapabilityDrop(Capabilities.collapseAll(dropped));
     }
 
-    private static Set<String> both(Set<String> some, Set<String> others) {
-        Set<String> both = new TreeSet<>(some);
-        both.retainAll(others);
-        return both;
+    private static Set<String> intersection(Set<String> first, Set<String> second) {
+        Set<String> result = new TreeSet<>(first);
+        result.retainAll(second);
+        return result;
     }
 }

@@ -21,15 +21,15 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
             String addFlag, CliEnvironment environment) {
         List<String> result = new ArrayList<>(constraints);
         for (String constraint : removed) {
-            int at = indexOf(constraint, result);
-            if (at >= 0) {
-                result.remove(at);
+            int index = indexOf(constraint, result);
+            if (index >= 0) {
+                result.remove(index);
             }
         }
         for (String constraint : added) {
-            String checked = checked(addFlag, constraint.strip());
-            if (indexOf(checked, result) < 0) {
-                result.add(checked);
+            String validated = validate(addFlag, constraint.strip());
+            if (indexOf(validated, result) < 0) {
+                result.add(validated);
             }
         }
         Collections.sort(result);
@@ -37,7 +37,7 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
     }
 
     @Override
-    public boolean finds(List<String> constraints, String removed, String removeFlag) {
+    public boolean matchesAny(List<String> constraints, String removed, String removeFlag) {
         return indexOf(removed, constraints) >= 0;
     }
 
@@ -48,17 +48,17 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
 
     /** Returns the index of a constraint, ignoring whitespace around its operator; -1 if it is absent. */
     private static int indexOf(String constraint, List<String> constraints) {
-        String wanted = withoutBlanks(constraint);
+        String normalized = normalize(constraint);
         for (int i = 0; i < constraints.size(); i++) {
-            if (withoutBlanks(constraints.get(i)).equals(wanted)) {
+            if (normalize(constraints.get(i)).equals(normalized)) {
                 return i;
             }
         }
         return -1;
     }
 
-    private static String checked(String flag, String constraint) {
-        int operator = operator(constraint);
+    private static String validate(String flag, String constraint) {
+        int operator = operatorIndex(constraint);
         String key = operator < 0 ? "" : constraint.substring(0, operator).strip();
         String value = operator < 0 ? "" : constraint.substring(operator + 2).strip();
         if (value.isEmpty() || (LabelKey.parse(key).isEmpty() && !KEYS.contains(key))) {
@@ -67,8 +67,8 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
         return constraint;
     }
 
-    private static String withoutBlanks(String constraint) {
-        int operator = operator(constraint);
+    private static String normalize(String constraint) {
+        int operator = operatorIndex(constraint);
         return operator < 0
                 ? constraint.strip()
                 : constraint.substring(0, operator).strip() + constraint.substring(operator, operator + 2)
@@ -76,9 +76,9 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
     }
 
     /** Returns the index of the first operator; -1 if there is none. */
-    private static int operator(String constraint) {
+    private static int operatorIndex(String constraint) {
         int equal = constraint.indexOf("==");
-        int different = constraint.indexOf("!=");
-        return equal < 0 || (different >= 0 && different < equal) ? different : equal;
+        int notEqual = constraint.indexOf("!=");
+        return equal < 0 || (notEqual >= 0 && notEqual < equal) ? notEqual : equal;
     }
 }

@@ -3,7 +3,7 @@ package dev.mure.cli.command.service;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.CliEnvironment;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.EnvFile;
 import dev.mure.node.TextFile;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class EnvEdits {
         }
 
         @Override
-        public boolean finds(List<String> list, String removed, String removeFlag) {
+        public boolean matchesAny(List<String> list, String removed, String removeFlag) {
             return keys(list).contains(removed);
         }
 
@@ -99,7 +99,7 @@ final class EnvEdits {
                     add(entry.text());
                 }
             } catch (EnvFile.InvalidLineException e) {
-                throw new UsageErrors(
+                throw new CliUsageException(
                         "invalid line " + e.line() + " in " + file + " of " + flag + ": expected " + e.getMessage());
             }
         }
@@ -127,9 +127,9 @@ final class EnvEdits {
         try {
             return TextFile.read(Path.of(file));
         } catch (NoSuchFileException e) {
-            throw new UsageErrors("no such file in " + flag + ": " + file);
+            throw new CliUsageException("no such file in " + flag + ": " + file);
         } catch (IOException | InvalidPathException e) {
-            throw new UsageErrors("cannot read the file in " + flag + ": " + file + ": " + e.getMessage());
+            throw new CliUsageException("cannot read the file in " + flag + ": " + file + ": " + e.getMessage());
         }
     }
 }

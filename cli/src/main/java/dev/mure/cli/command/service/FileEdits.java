@@ -18,17 +18,17 @@ import java.util.function.Function;
  * @param name returns the name of a reference
  * @param targetKey returns a key that is unique among the references with the same name
  */
-record FileEdits<T>(boolean withVariable, Function<FileOption, T> make, Function<T, String> name,
-        Function<T, String> place) implements ListFlags.Rule<T> {
+record FileEdits<T>(boolean allowsEnv, Function<FileOption, T> factory, Function<T, String> name,
+        Function<T, String> targetKey) implements ListFlags.Rule<T> {
 
     static final FileEdits<SecretReference> SECRETS = new FileEdits<>(true, FileEdits::secret,
             SecretReference::getSecretName,
-            secret -> place(secret.hasFile() || secret.getEnv().isEmpty(), secret.getFile(), secret.getSecretName())
+            secret -> targetKey(secret.hasFile() || secret.getEnv().isEmpty(), secret.getFile(), secret.getSecretName())
                     + '=' + secret.getEnv());
     static final FileEdits<ConfigReference> CONFIGS = new FileEdits<>(false, FileEdits::config,
-            ConfigReference::getConfigName, config -> place(true, config.getFile(), config.getConfigName()));
+            ConfigReference::getConfigName, config -> targetKey(true, config.getFile(), config.getConfigName()));
 
-    private static String place(boolean isFile, FileTarget file, String name) {
+    private static String targetKey(boolean isFile, FileTarget file, String name) {
         if (!isFile) {
             return "";
         }
@@ -51,18 +51,18 @@ record FileEdits<T>(boolean withVariable, Function<FileOption, T> make, Function
     public List<T> change(List<T> list, List<String> removed, List<String> added, String removeFlag, String addFlag,
             CliEnvironment environment) {
         List<T> result = new ArrayList<>(list);
-        result.removeIf(present -> removed.contains(name.apply(present)));
+        result.removeIf(existing -> removed.contains(name.apply(existing)));
         for (String text : added) {
-            T reference = make.apply(FileOption.parse(addFlag, text, withVariable));
-            result.removeIf(present -> name.apply(present).equals(name.apply(reference))
-                    && place.apply(present).equals(place.apply(reference)));
+            T reference = factory.apply(FileOption.parse(addFlag, text, allowsEnv));
+            result.removeIf(existing -> name.apply(existing).equals(name.apply(reference))
+                    && targetKey.apply(existing).equals(targetKey.apply(reference)));
             result.add(reference);
         }
         return result;
     }
 
     @Override
-    public boolean finds(List<T> list, String removed, String removeFlag) {
+    public boolean matchesAny(List<T> list, String removed, String removeFlag) {
         return names(list).contains(removed);
     }
 

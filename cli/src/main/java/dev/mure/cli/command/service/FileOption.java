@@ -17,11 +17,11 @@ record FileOption(String source, FileTarget target, String env) {
      *
      * @param allowsEnv true if the {@code env} field is allowed
      */
-    static FileOption parse(String flag, String text, boolean withVariable) {
+    static FileOption parse(String flag, String text, boolean allowsEnv) {
         if (text.indexOf('=') < 0 && text.indexOf(',') < 0 && !text.isBlank()) {
             return new FileOption(text.strip(), FileTarget.getDefaultInstance(), "");
         }
-        String expected = withVariable ? EXPECTED + ", env=VARIABLE" : EXPECTED;
+        String expected = allowsEnv ? EXPECTED + ", env=VARIABLE" : EXPECTED;
         FileTarget.Builder target = FileTarget.newBuilder();
         String source = "";
         String env = "";
@@ -36,9 +36,9 @@ record FileOption(String source, FileTarget target, String env) {
                 case "target" -> target.setName(value);
                 case "uid" -> target.setUid(value);
                 case "gid" -> target.setGid(value);
-                case "mode" -> target.setMode(mode(flag, text, value));
+                case "mode" -> target.setMode(parseMode(flag, text, value));
                 case "env" -> {
-                    if (!withVariable) {
+                    if (!allowsEnv) {
                         throw Flags.invalid(flag, text, expected);
                     }
                     env = value;
@@ -53,7 +53,7 @@ record FileOption(String source, FileTarget target, String env) {
     }
 
     /** Parses a file mode, always as octal, because a decimal mode is never intended. */
-    private static int mode(String flag, String text, String value) {
+    private static int parseMode(String flag, String text, String value) {
         try {
             int mode = Integer.parseInt(value, 8);
             if (mode >= 0 && mode <= 0777) {

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * with each kind once.
  */
 final class GenericResourceEdits implements ListFlags.Rule<GenericResource> {
-    private static final Pattern TEXT = Pattern.compile("([^=]+)=([1-9]\\d{0,8})");
+    private static final Pattern RESERVATION = Pattern.compile("([^=]+)=([1-9]\\d{0,8})");
 
     @Override
     public List<GenericResource> change(List<GenericResource> resources, List<String> removed, List<String> added,
@@ -27,7 +27,7 @@ final class GenericResourceEdits implements ListFlags.Rule<GenericResource> {
         resources.forEach(resource -> byKind.put(kind(resource), resource));
         removed.forEach(byKind::remove);
         for (String text : added) {
-            Matcher matcher = TEXT.matcher(text);
+            Matcher matcher = RESERVATION.matcher(text);
             if (!matcher.matches()) {
                 throw Flags.invalid(addFlag, text, "KIND=COUNT, for example gpu=2");
             }
@@ -40,7 +40,7 @@ final class GenericResourceEdits implements ListFlags.Rule<GenericResource> {
     }
 
     @Override
-    public boolean finds(List<GenericResource> resources, String removed, String removeFlag) {
+    public boolean matchesAny(List<GenericResource> resources, String removed, String removeFlag) {
         return names(resources).contains(removed);
     }
 

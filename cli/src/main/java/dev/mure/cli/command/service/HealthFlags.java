@@ -4,7 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.ServiceSpec;
@@ -15,7 +15,7 @@ final class HealthFlags {
     static final List<FieldFlag> FIELDS = List.of(
             new FieldFlag("", "--health-cmd", "COMMAND",
                     "Line for the image's shell that checks the task; exit code 0 = healthy. Empty: the image's own check.",
-                    "task.container.health.test", HealthFlags::shellLine),
+                    "task.container.health.test", HealthFlags::shellCommand),
             FieldFlag.of("--health-interval", "DURATION", "Time between two checks. Default 30s.",
                     "task.container.health.interval"),
             FieldFlag.of("--health-retries", "COUNT", "Failures in a row that make a task unhealthy. Default 3.",
@@ -39,29 +39,29 @@ final class HealthFlags {
 
     static void apply(Flags flags, ServiceSpec.Builder spec) {
         ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder();
-        boolean any = FIELDS.stream().anyMatch(flag -> flags.has(flag.name()));
+        boolean anyGiven = FIELDS.stream().anyMatch(flag -> flags.has(flag.name()));
         if (flags.isSet("--no-healthcheck")) {
-            if (any) {
-                throw new UsageErrors("--no-healthcheck conflicts with --health-* options");
+            if (anyGiven) {
+                throw new CliUsageException("--no-healthcheck conflicts with --health-* options");
             }
             container.setHealth(HealthConfig.newBuilder().addTest(NO_CHECK));
             return;
         }
-        if (any) {
+        if (anyGiven) {
             if ("".equals(flags.value("--health-cmd"))) {
                 container.clearHealth();
             }
             FIELDS.forEach(flag -> flag.apply(flags, spec));
         }
-        boolean unchecked =
+        boolean disabled =
                 container.getHealth().getTestCount() > 0 && container.getHealth().getTest(0).equals(NO_CHECK);
         boolean empty = container.hasHealth() && container.getHealth().equals(HealthConfig.getDefaultInstance());
-        if (empty || (flags.has("--no-healthcheck") && unchecked)) {
+        if (empty || (flags.has("--no-healthcheck") && disabled)) {
             container.clearHealth();
         }
     }
 
-    private static Object shellLine(Flags flags, String name, FieldDescriptor field) {
+    private static Object shellCommand(Flags flags, String name, FieldDescriptor field) {
         String line = String.valueOf(flags.value(name));
         return line.isEmpty() ? List.of() : List.of("CMD-SHELL", line);
     }

@@ -16,7 +16,7 @@ final class HostEdits implements ListFlags.Rule<String> {
             String addFlag, CliEnvironment environment) {
         List<String> result = new ArrayList<>(hosts);
         for (String host : removed) {
-            result.removeIf(line -> isNamed(line, host));
+            result.removeIf(line -> matches(line, host));
         }
         for (String host : added) {
             String line = Flags.parse(addFlag, host, HostText::parse);
@@ -28,17 +28,17 @@ final class HostEdits implements ListFlags.Rule<String> {
     }
 
     @Override
-    public boolean finds(List<String> hosts, String removed, String removeFlag) {
-        return hosts.stream().anyMatch(line -> isNamed(line, removed));
+    public boolean matchesAny(List<String> hosts, String removed, String removeFlag) {
+        return hosts.stream().anyMatch(line -> matches(line, removed));
     }
 
     @Override
     public List<String> names(List<String> hosts) {
-        return hosts.stream().map(HostText::print).toList();
+        return hosts.stream().map(HostText::format).toList();
     }
 
     /** True if the argument is the entry in the form in which it is added, or its host name alone. */
-    private static boolean isNamed(String line, String host) {
-        return HostText.print(line).equals(host) || line.substring(line.indexOf(' ') + 1).equals(host);
+    private static boolean matches(String line, String host) {
+        return HostText.format(line).equals(host) || line.substring(line.indexOf(' ') + 1).equals(host);
     }
 }

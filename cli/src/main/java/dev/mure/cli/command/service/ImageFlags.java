@@ -17,25 +17,25 @@ import java.util.Optional;
  * which nodes pull the image.
  */
 public final class ImageFlags {
-    private static final String WITH_LOGIN = "--with-registry-auth";
-    private static final String UNRESOLVED = "--no-resolve-image";
+    private static final String WITH_REGISTRY_AUTH = "--with-registry-auth";
+    private static final String NO_RESOLVE_IMAGE = "--no-resolve-image";
 
     private ImageFlags() {}
 
     public static FlagSpecs declare(FlagSpecs specs) {
         return specs
-                .flag(WITH_LOGIN, "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
-                .flag(UNRESOLVED, "Don't look up which image exactly the tag means now, nor check its platform.");
+                .flag(WITH_REGISTRY_AUTH, "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
+                .flag(NO_RESOLVE_IMAGE, "Don't look up which image exactly the tag means now, nor check its platform.");
     }
 
     /** Returns the resolution mode for an image that this command sets. */
     public static ImageChoice choice(Flags flags) {
-        return flags.isSet(UNRESOLVED) ? ImageChoice.IMAGE_CHOICE_UNSPECIFIED : ImageChoice.IMAGE_CHOICE_LOOK_UP;
+        return flags.isSet(NO_RESOLVE_IMAGE) ? ImageChoice.IMAGE_CHOICE_UNSPECIFIED : ImageChoice.IMAGE_CHOICE_LOOK_UP;
     }
 
     /** Returns the user's login for the image's registry, if {@code --with-registry-auth} is given. */
     static Optional<RegistryLogin> login(Flags flags, CliEnvironment environment, String image) {
-        if (!flags.isSet(WITH_LOGIN)) {
+        if (!flags.isSet(WITH_REGISTRY_AUTH)) {
             return Optional.empty();
         }
         String registry = RegistryName.of(image);
@@ -48,13 +48,13 @@ public final class ImageFlags {
     public static Optional<RegistryLogin> storedLogin(CliEnvironment environment, String registry) {
         try {
             return DockerLogins.of(environment.variables()).find(registry)
-                    .map(found -> RegistryLogin.newBuilder().setRegistry(registry).setUsername(found.username())
-                            .setPassword(found.password()).setIdentityToken(found.identityToken()).build());
+                    .map(stored -> RegistryLogin.newBuilder().setRegistry(registry).setUsername(stored.username())
+                            .setPassword(stored.password()).setIdentityToken(stored.identityToken()).build());
         } catch (IOException e) {
-            throw new CommandException(ExitCode.FAILURE, WITH_LOGIN + ": " + e.getMessage());
+            throw new CommandException(ExitCode.FAILURE, WITH_REGISTRY_AUTH + ": " + e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CommandException(ExitCode.FAILURE, WITH_LOGIN + ": interrupted; nothing was changed");
+            throw new CommandException(ExitCode.FAILURE, WITH_REGISTRY_AUTH + ": interrupted; nothing was changed");
         }
     }
 }

@@ -19,7 +19,7 @@ record KnownNetworks(List<NetworkView> networks) {
 
     static final KnownNetworks NONE = new KnownNetworks(List.of());
 
-    private static final String REMOVE = "--network-rm";
+    private static final String REMOVE_FLAG = "--network-rm";
 
     /** Fetches the networks if the spec references any. */
     static KnownNetworks of(ServiceSpec spec, Invocation invocation, Consistency consistency) {
@@ -33,7 +33,7 @@ record KnownNetworks(List<NetworkView> networks) {
 
     /** Fetches the networks if the flags of {@code update} change the spec's networks. */
     static KnownNetworks forUpdate(ServiceSpec spec, Invocation invocation) {
-        return invocation.flags().has("--network-add") || invocation.flags().has(REMOVE)
+        return invocation.flags().has("--network-add") || invocation.flags().has(REMOVE_FLAG)
                 ? of(spec, invocation, Consistency.CONSISTENCY_LINEARIZABLE)
                 : NONE;
     }
@@ -42,17 +42,17 @@ record KnownNetworks(List<NetworkView> networks) {
      * Returns the spec with network names instead of ids. A network that is being removed gets the reference that the
      * user typed.
      */
-    ServiceSpec named(ServiceSpec spec, Flags flags) {
-        List<String> words = flags.values(REMOVE);
-        return with(spec, target -> find(target)
-                .map(network -> words.stream().filter(word -> find(word).equals(Optional.of(network))).findFirst()
+    ServiceSpec withNames(ServiceSpec spec, Flags flags) {
+        List<String> removed = flags.values(REMOVE_FLAG);
+        return mapTargets(spec, target -> find(target)
+                .map(network -> removed.stream().filter(reference -> find(reference).equals(Optional.of(network))).findFirst()
                         .orElse(network.getName()))
                 .orElse(target));
     }
 
     /** Returns the spec with network ids instead of names, in the stored order. */
-    ServiceSpec pinned(ServiceSpec spec) {
-        return with(spec, target -> find(target).map(NamedObject::getId).orElse(target));
+    ServiceSpec withIds(ServiceSpec spec) {
+        return mapTargets(spec, target -> find(target).map(NamedObject::getId).orElse(target));
     }
 
     /** Returns the names of the networks that a service is attached to. */
@@ -62,21 +62,21 @@ record KnownNetworks(List<NetworkView> networks) {
     }
 
     /** Finds a network as the managers do: by id, then by name, then by id prefix. */
-    private Optional<NamedObject> find(String word) {
+    private Optional<NamedObject> find(String reference) {
         List<NamedObject> all = networks.stream().map(NetworkView::getNetwork).toList();
-        List<NamedObject> byPrefix = all.stream().filter(network -> network.getId().startsWith(word)).toList();
-        return all.stream().filter(network -> network.getId().equals(word)).findFirst()
-                .or(() -> all.stream().filter(network -> network.getName().equalsIgnoreCase(word)).findFirst())
+        List<NamedObject> byPrefix = all.stream().filter(network -> network.getId().startsWith(reference)).toList();
+        return all.stream().filter(network -> network.getId().equals(reference)).findFirst()
+                .or(() -> all.stream().filter(network -> network.getName().equalsIgnoreCase(reference)).findFirst())
                 .or(() -> byPrefix.size() == 1 ? Optional.of(byPrefix.getFirst()) : Optional.empty());
     }
 
-    private ServiceSpec with(ServiceSpec spec, UnaryOperator<String> targets) {
+    private ServiceSpec mapTargets(ServiceSpec spec, UnaryOperator<String> mapper) {
         if (networks.isEmpty()) {
             return spec;
         }
         ServiceSpec.Builder changed = spec.toBuilder();
         List<NetworkAttachment> attachments = spec.getTask().getNetworksList().stream()
-                .map(network -> network.toBuilder().setTarget(targets.apply(network.getTarget())).build())
+                .map(network -> network.toBuilder().setTarget(mapper.apply(network.getTarget())).build())
                 .sorted(Comparator.comparing(NetworkAttachment::getTarget))
                 .toList();
         changed.getTaskBuilder().clearNetworks().addAllNetworks(attachments);

@@ -2,7 +2,7 @@ package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.CliEnvironment;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.Mount;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,21 +20,21 @@ final class MountEdits implements ListFlags.Rule<Mount> {
             String addFlag, CliEnvironment environment) {
         List<Mount> result = new ArrayList<>(mounts);
         for (String target : removed) {
-            int at = indexOf(target, result);
-            if (at >= 0) {
-                result.remove(at);
+            int index = indexOf(target, result);
+            if (index >= 0) {
+                result.remove(index);
             }
         }
-        List<Mount> given = new ArrayList<>();
+        List<Mount> addedMounts = new ArrayList<>();
         for (String text : added) {
             Mount mount = MountParser.parse(addFlag, text);
-            if (indexOf(mount.getTarget(), given) >= 0) {
-                throw new UsageErrors("duplicate mount target " + mount.getTarget() + " in " + addFlag);
+            if (indexOf(mount.getTarget(), addedMounts) >= 0) {
+                throw new CliUsageException("duplicate mount target " + mount.getTarget() + " in " + addFlag);
             }
-            given.add(mount);
-            int at = indexOf(mount.getTarget(), result);
-            if (at >= 0) {
-                result.set(at, mount);
+            addedMounts.add(mount);
+            int index = indexOf(mount.getTarget(), result);
+            if (index >= 0) {
+                result.set(index, mount);
             } else {
                 result.add(mount);
             }
@@ -43,7 +43,7 @@ final class MountEdits implements ListFlags.Rule<Mount> {
     }
 
     @Override
-    public boolean finds(List<Mount> mounts, String removed, String removeFlag) {
+    public boolean matchesAny(List<Mount> mounts, String removed, String removeFlag) {
         return indexOf(removed, mounts) >= 0;
     }
 
@@ -58,14 +58,14 @@ final class MountEdits implements ListFlags.Rule<Mount> {
 
     private static int indexOf(String target, List<Mount> mounts) {
         for (int i = 0; i < mounts.size(); i++) {
-            if (withoutEnd(mounts.get(i).getTarget()).equals(withoutEnd(target))) {
+            if (stripTrailingSlash(mounts.get(i).getTarget()).equals(stripTrailingSlash(target))) {
                 return i;
             }
         }
         return -1;
     }
 
-    private static String withoutEnd(String target) {
+    private static String stripTrailingSlash(String target) {
         return target.length() > 1 && target.endsWith("/") ? target.substring(0, target.length() - 1) : target;
     }
 }

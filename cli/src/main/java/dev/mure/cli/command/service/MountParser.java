@@ -1,7 +1,7 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.ByteSize;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Label;
@@ -31,51 +31,51 @@ final class MountParser {
     }
 
     static Mount parse(String flag, String text) {
-        MountParser reading = new MountParser(flag, text);
-        for (String field : reading.fields()) {
+        MountParser parser = new MountParser(flag, text);
+        for (String field : parser.splitFields()) {
             int equals = field.indexOf('=');
-            reading.take(equals < 0 ? field : field.substring(0, equals),
+            parser.applyOption(equals < 0 ? field : field.substring(0, equals),
                     equals < 0 ? "" : field.substring(equals + 1), equals < 0);
         }
-        if (reading.mount.getTarget().isEmpty()) {
-            throw reading.invalid("a target, for example target=/data");
+        if (parser.mount.getTarget().isEmpty()) {
+            throw parser.invalid("a target, for example target=/data");
         }
-        return reading.mount.build();
+        return parser.mount.build();
     }
 
-    private void take(String key, String value, boolean bare) {
+    private void applyOption(String key, String value, boolean bare) {
         switch (key) {
-            case "readonly", "ro" -> mount.setReadOnly(bare || truth(value));
-            case "volume-nocopy" -> mount.getVolumeOptionsBuilder().setNoCopy(bare || truth(value));
-            case "bind-nonrecursive" -> mount.getBindOptionsBuilder().setNonRecursive(bare || truth(value));
-            case "bind-create-src" -> mount.getBindOptionsBuilder().setCreateMountpoint(bare || truth(value));
+            case "readonly", "ro" -> mount.setReadOnly(bare || parseBoolean(value));
+            case "volume-nocopy" -> mount.getVolumeOptionsBuilder().setNoCopy(bare || parseBoolean(value));
+            case "bind-nonrecursive" -> mount.getBindOptionsBuilder().setNonRecursive(bare || parseBoolean(value));
+            case "bind-create-src" -> mount.getBindOptionsBuilder().setCreateMountpoint(bare || parseBoolean(value));
             default -> {
                 if (bare) {
                     throw invalid(EXPECTED);
                 }
-                takeValue(key, value);
+                applyValue(key, value);
             }
         }
     }
 
-    private void takeValue(String key, String value) {
+    private void applyValue(String key, String value) {
         switch (key) {
-            case "type" -> mount.setType(type(value));
+            case "type" -> mount.setType(parseType(value));
             case "source", "src" -> mount.setSource(value);
             case "target", "dst", "destination" -> mount.setTarget(value);
-            case "bind-propagation" -> mount.getBindOptionsBuilder().setPropagation(propagation(value));
-            case "bind-recursive" -> recursive(value);
+            case "bind-propagation" -> mount.getBindOptionsBuilder().setPropagation(parsePropagation(value));
+            case "bind-recursive" -> applyRecursive(value);
             case "volume-subpath" -> mount.getVolumeOptionsBuilder().setSubpath(value);
-            case "volume-label" -> mount.getVolumeOptionsBuilder().addLabels(label(value));
+            case "volume-label" -> mount.getVolumeOptionsBuilder().addLabels(parseLabel(value));
             case "volume-driver" -> mount.getVolumeOptionsBuilder().getDriverConfigBuilder().setName(value);
-            case "volume-opt" -> mount.getVolumeOptionsBuilder().getDriverConfigBuilder().addOptions(label(value));
-            case "tmpfs-size" -> mount.getTmpfsOptionsBuilder().setSizeBytes(size(value));
-            case "tmpfs-mode" -> mount.getTmpfsOptionsBuilder().setMode(mode(value));
+            case "volume-opt" -> mount.getVolumeOptionsBuilder().getDriverConfigBuilder().addOptions(parseLabel(value));
+            case "tmpfs-size" -> mount.getTmpfsOptionsBuilder().setSizeBytes(parseSize(value));
+            case "tmpfs-mode" -> mount.getTmpfsOptionsBuilder().setMode(parseMode(value));
             default -> throw invalid(EXPECTED);
         }
     }
 
-    private Mount.Type type(String value) {
+    private Mount.Type parseType(String value) {
         return switch (value.toLowerCase(Locale.ROOT)) {
             case "volume" -> Mount.Type.VOLUME;
             case "bind" -> Mount.Type.BIND;
@@ -84,7 +84,7 @@ final class MountParser {
         };
     }
 
-    private BindOptions.Propagation propagation(String value) {
+    private BindOptions.Propagation parsePropagation(String value) {
         return switch (value.toLowerCase(Locale.ROOT)) {
             case "rprivate" -> BindOptions.Propagation.RPRIVATE;
             case "private" -> BindOptions.Propagation.PRIVATE;
@@ -96,7 +96,7 @@ final class MountParser {
         };
     }
 
-    private void recursive(String value) {
+    private void applyRecursive(String value) {
         BindOptions.Builder options = mount.getBindOptionsBuilder();
         switch (value) {
             case "enabled" -> options.setNonRecursive(false);
@@ -107,7 +107,7 @@ final class MountParser {
         }
     }
 
-    private Label label(String value) {
+    private Label parseLabel(String value) {
         int equals = value.indexOf('=');
         String key = equals < 0 ? value : value.substring(0, equals);
         if (key.isEmpty()) {
@@ -116,7 +116,7 @@ final class MountParser {
         return Label.newBuilder().setKey(key).setValue(equals < 0 ? "" : value.substring(equals + 1)).build();
     }
 
-    private long size(String value) {
+    private long parseSize(String value) {
         try {
             return ByteSize.parse(value);
         } catch (IllegalArgumentException e) {
@@ -124,7 +124,7 @@ final class MountParser {
         }
     }
 
-    private int mode(String value) {
+    private int parseMode(String value) {
         try {
             return Integer.parseUnsignedInt(value, OCTAL);
         } catch (NumberFormatException e) {
@@ -133,7 +133,7 @@ final class MountParser {
     }
 
     /** Parses a boolean with the spellings that Go accepts. */
-    private boolean truth(String value) {
+    private boolean parseBoolean(String value) {
         return switch (value) {
             case "1", "t", "T", "true", "TRUE", "True" -> true;
             case "0", "f", "F", "false", "FALSE", "False" -> false;
@@ -141,7 +141,7 @@ final class MountParser {
         };
     }
 
-    private UsageErrors invalid(String expected) {
+    private CliUsageException invalid(String expected) {
         return Flags.invalid(flag, text, expected);
     }
 
@@ -149,7 +149,7 @@ final class MountParser {
      * Splits the text at commas. A field that contains a comma is quoted:
      * {@code type=volume,"volume-opt=o=addr=10.0.0.1,rw",target=/data}.
      */
-    private List<String> fields() {
+    private List<String> splitFields() {
         List<String> fields = new ArrayList<>();
         StringBuilder field = new StringBuilder();
         boolean quoted = false;

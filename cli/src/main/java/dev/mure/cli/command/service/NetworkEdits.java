@@ -64,7 +64,7 @@ final class NetworkEdits implements ListFlags.Rule<NetworkAttachment> {
     }
 
     @Override
-    public boolean finds(List<NetworkAttachment> networks, String removed, String removeFlag) {
+    public boolean matchesAny(List<NetworkAttachment> networks, String removed, String removeFlag) {
         return networks.stream().anyMatch(network -> isNamed(network, removed));
     }
 

@@ -24,7 +24,7 @@ import java.util.Set;
 final class PortEdits implements ListFlags.Rule<PortEntry> {
 
     /** Reads and writes the ports of a {@link ServiceSpec}. */
-    static final ListFlags.Place<PortEntry> IN_SPEC = new ListFlags.Place<>() {
+    static final ListFlags.Accessor<PortEntry> IN_SPEC = new ListFlags.Accessor<>() {
         @Override
         public List<String> paths() {
             return List.of("endpoint.ports", "task.ports");
@@ -44,7 +44,7 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
     private static final Comparator<PortEntry> BY_PROTOCOL_AND_PORT = Comparator.comparing(PortEntry::protocol)
             .thenComparingInt(PortEntry::published)
             .thenComparingInt(PortEntry::target);
-    private static final String PORT = "a port, 80 or 80/udp, or as it was published: 8080:80";
+    private static final String EXPECTED_PORT = "a port, 80 or 80/udp, or as it was published: 8080:80";
 
     /**
      * Returns the changed ports, sorted. A port that is already published identically is not added again.
@@ -57,19 +57,19 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
             String removeFlag, String addFlag, CliEnvironment environment) {
         Set<PortEntry> result = new HashSet<>(ports);
         for (String text : removed) {
-            result.removeAll(unwanted(removeFlag, text, result));
+            result.removeAll(matchingPorts(removeFlag, text, result));
         }
-        Map<Binding, PortEntry> taken = new HashMap<>();
-        result.forEach(port -> taken.put(Binding.of(port), port));
+        Map<Binding, PortEntry> byBinding = new HashMap<>();
+        result.forEach(port -> byBinding.put(Binding.of(port), port));
         for (String text : added) {
             for (PortEntry port : Flags.parse(addFlag, text, PortText::parse)) {
                 if (result.add(port) && port.published() != 0) {
-                    PortEntry other = taken.putIfAbsent(Binding.of(port), port);
+                    PortEntry other = byBinding.putIfAbsent(Binding.of(port), port);
                     if (other != null) {
                         throw Flags.invalid(addFlag, text, "another published port: " + port.published()
                                 + " leads to port " + other.target() + " already"
                                 + (ports.contains(other)
-                                        ? "; to move it, add " + removeFlag + ' ' + removal(other)
+                                        ? "; to move it, add " + removeFlag + ' ' + removalArgument(other)
                                         : ""));
                     }
                 }
@@ -86,8 +86,8 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
     }
 
     @Override
-    public boolean finds(List<PortEntry> ports, String removed, String removeFlag) {
-        return !unwanted(removeFlag, removed, ports).isEmpty();
+    public boolean matchesAny(List<PortEntry> ports, String removed, String removeFlag) {
+        return !matchingPorts(removeFlag, removed, ports).isEmpty();
     }
 
     @Override
@@ -101,19 +101,19 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
      */
     @Override
     public Optional<String> ambiguity(List<PortEntry> ports, String removed, String removeFlag) {
-        Set<PortEntry> closed = unwanted(removeFlag, removed, ports);
-        if (isWhole(removed) || closed.isEmpty()) {
+        Set<PortEntry> closed = matchingPorts(removeFlag, removed, ports);
+        if (isFullSpec(removed) || closed.isEmpty()) {
             return Optional.empty();
         }
         PortEntry first = closed.iterator().next();
-        int number = number(removeFlag, removed);
+        int number = parseNumber(removeFlag, removed);
         return ports.stream()
                 .filter(port -> port.protocol() == first.protocol() && port.published() == number
                         && !closed.contains(port))
                 .findFirst()
                 .map(open -> "means the container's port and closes "
                         + String.join(", ", names(ports.stream().filter(closed::contains).toList())) + ", not "
-                        + name(open) + ": to close that one, use " + removeFlag + ' ' + removal(open));
+                        + name(open) + ": to close that one, use " + removeFlag + ' ' + removalArgument(open));
     }
 
     private static String name(PortEntry port) {
@@ -121,7 +121,7 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
     }
 
     /** Returns the argument that removes exactly this port. */
-    private static String removal(PortEntry port) {
+    private static String removalArgument(PortEntry port) {
         if (port.onlyAt().isEmpty() && !port.clientAddressKept()) {
             return name(port);
         }
@@ -130,12 +130,12 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
                 + (port.clientAddressKept() ? ",client-address=kept" : "");
     }
 
-    private static boolean isWhole(String text) {
+    private static boolean isFullSpec(String text) {
         return text.indexOf('=') >= 0 || text.indexOf(':') >= 0;
     }
 
-    private static int number(String flag, String text) {
-        return Flags.parse(flag, text, _ -> PortText.number(text.split("/", 2)[0], PORT));
+    private static int parseNumber(String flag, String text) {
+        return Flags.parse(flag, text, _ -> PortText.parsePort(text.split("/", 2)[0], EXPECTED_PORT));
     }
 
     /**
@@ -143,23 +143,23 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
      * {@code 80} or {@code 80/udp}. A number matches target ports first, and published ports only if no target port has
      * it.
      */
-    private static Set<PortEntry> unwanted(String flag, String text, Collection<PortEntry> ports) {
-        if (isWhole(text)) {
-            Set<PortEntry> named = Set.copyOf(Flags.parse(flag, text, PortText::parse));
-            Set<PortEntry> found = new HashSet<>();
+    private static Set<PortEntry> matchingPorts(String flag, String text, Collection<PortEntry> ports) {
+        if (isFullSpec(text)) {
+            Set<PortEntry> parsed = Set.copyOf(Flags.parse(flag, text, PortText::parse));
+            Set<PortEntry> matches = new HashSet<>();
             for (PortEntry port : ports) {
                 // The short syntax cannot express the mode.
-                if (named.contains(port) || (text.indexOf('=') < 0 && named.contains(port.withMode(true)))) {
-                    found.add(port);
+                if (parsed.contains(port) || (text.indexOf('=') < 0 && parsed.contains(port.withMode(true)))) {
+                    matches.add(port);
                 }
             }
-            return found;
+            return matches;
         }
         int slash = text.indexOf('/');
         PortConfig.Protocol protocol = slash < 0
                 ? PortConfig.Protocol.TCP
-                : Flags.parse(flag, text, _ -> PortText.protocol(text.substring(slash + 1), PORT));
-        int number = number(flag, text);
+                : Flags.parse(flag, text, _ -> PortText.parseProtocol(text.substring(slash + 1), EXPECTED_PORT));
+        int number = parseNumber(flag, text);
         Set<PortEntry> targets = new HashSet<>();
         Set<PortEntry> published = new HashSet<>();
         for (PortEntry port : ports) {

@@ -18,7 +18,7 @@ final class PreferenceEdits implements ListFlags.Rule<PlacementPreference> {
     public List<PlacementPreference> change(List<PlacementPreference> preferences, List<String> removed,
             List<String> added, String removeFlag, String addFlag, CliEnvironment environment) {
         List<PlacementPreference> result = new ArrayList<>(preferences);
-        removed.forEach(text -> result.removeIf(preference -> text(preference).equals(text)));
+        removed.forEach(text -> result.removeIf(preference -> format(preference).equals(text)));
         for (String text : added) {
             if (!text.startsWith(SPREAD) || text.length() == SPREAD.length()) {
                 throw Flags.invalid(addFlag, text, "spread=node.labels.LABEL");
@@ -34,16 +34,16 @@ final class PreferenceEdits implements ListFlags.Rule<PlacementPreference> {
     }
 
     @Override
-    public boolean finds(List<PlacementPreference> preferences, String removed, String removeFlag) {
+    public boolean matchesAny(List<PlacementPreference> preferences, String removed, String removeFlag) {
         return names(preferences).contains(removed);
     }
 
     @Override
     public List<String> names(List<PlacementPreference> preferences) {
-        return preferences.stream().map(PreferenceEdits::text).toList();
+        return preferences.stream().map(PreferenceEdits::format).toList();
     }
 
-    private static String text(PlacementPreference preference) {
+    private static String format(PlacementPreference preference) {
         return SPREAD + preference.getSpread().getSpreadDescriptor();
     }
 }

@@ -55,7 +55,7 @@ final class PrettyService {
             case GLOBAL_JOB -> text.append("\nService Mode:\tGlobal job");
         }
         if (spec.hasMaxUnavailable()) {
-            text.append("\n Max unavailable:\t").append(ShareText.print(spec.getMaxUnavailable()));
+            text.append("\n Max unavailable:\t").append(ShareText.format(spec.getMaxUnavailable()));
         }
         if (service.hasRollout()) {
             appendUpdateStatus(text, service.getRollout(), now);
@@ -84,15 +84,15 @@ final class PrettyService {
             appendLogDriver(text, spec.getTask().getLogDriver());
         }
         appendResources(text, spec.getTask().getResources());
-        appendWords(text, "\nNetworks: ", networks.namesOf(spec));
+        appendValues(text, "\nNetworks: ", networks.namesOf(spec));
         text.append("\nEndpoint Mode:\t").append(EndpointDocument.mode(spec));
         if (spec.getEndpoint().hasDrainPeriod()) {
             text.append("\nDrain Period:\t")
-                    .append(GoDuration.print(DockerText.of(spec.getEndpoint().getDrainPeriod())));
+                    .append(GoDuration.format(DockerText.of(spec.getEndpoint().getDrainPeriod())));
         }
         long delay = ShutdownDelay.millis(spec.getEndpoint(), spec.getLabelsList());
         if (delay > 0 || spec.getEndpoint().hasShutdownDelay()) {
-            text.append("\nShutdown Delay:\t").append(GoDuration.print(Duration.ofMillis(delay)))
+            text.append("\nShutdown Delay:\t").append(GoDuration.format(Duration.ofMillis(delay)))
                     .append(spec.getEndpoint().hasShutdownDelay() ? "" : " (default for its proxy labels)");
         }
         appendPorts(text, PortEntry.of(spec));
@@ -130,8 +130,8 @@ final class PrettyService {
     private static void appendContainer(StringBuilder text, ContainerSpec container) {
         text.append("\nContainerSpec:");
         text.append("\n Image:\t\t").append(container.getImage());
-        appendWords(text, "\n Args:\t\t", container.getArgsList());
-        appendWords(text, "\n Env:\t\t", container.getEnvList());
+        appendValues(text, "\n Args:\t\t", container.getArgsList());
+        appendValues(text, "\n Env:\t\t", container.getEnvList());
         if (!container.getDir().isEmpty()) {
             text.append("\n Dir:\t\t").append(container.getDir());
         }
@@ -139,11 +139,11 @@ final class PrettyService {
         if (!container.getUser().isEmpty()) {
             text.append("\n User: ").append(container.getUser());
         }
-        appendKernel(text, container);
+        appendKernelSettings(text, container);
         appendMounts(text, container.getMountsList());
     }
 
-    private static void appendKernel(StringBuilder text, ContainerSpec container) {
+    private static void appendKernelSettings(StringBuilder text, ContainerSpec container) {
         if (container.getCapabilityAddCount() > 0 || container.getCapabilityDropCount() > 0) {
             text.append("\nCapabilities:");
             if (container.getCapabilityAddCount() > 0) {
@@ -209,13 +209,13 @@ final class PrettyService {
     }
 
     /** Appends the values, each followed by a space, including the last. */
-    private static void appendWords(StringBuilder text, String heading, List<String> words) {
-        if (words.isEmpty()) {
+    private static void appendValues(StringBuilder text, String heading, List<String> values) {
+        if (values.isEmpty()) {
             return;
         }
         text.append(heading);
-        for (String word : words) {
-            text.append(word).append(' ');
+        for (String value : values) {
+            text.append(value).append(' ');
         }
     }
 
@@ -231,10 +231,10 @@ final class PrettyService {
         }
         text.append(heading);
         if (amounts.getNanoCpus() != 0) {
-            text.append("\n  CPU:\t\t").append(CpuAmount.print(amounts.getNanoCpus()));
+            text.append("\n  CPU:\t\t").append(CpuAmount.format(amounts.getNanoCpus()));
         }
         if (amounts.getMemoryBytes() != 0) {
-            text.append("\n  Memory:\t").append(ByteSize.print(amounts.getMemoryBytes()));
+            text.append("\n  Memory:\t").append(ByteSize.format(amounts.getMemoryBytes()));
         }
         if (amounts.getPids() != 0) {
             text.append("\n  PIDs:\t\t").append(amounts.getPids());
@@ -271,14 +271,14 @@ final class PrettyService {
             return;
         }
         text.append("\n Healthcheck:");
-        text.append("\n  Interval = ").append(GoDuration.print(DockerText.of(health.getInterval())));
+        text.append("\n  Interval = ").append(GoDuration.format(DockerText.of(health.getInterval())));
         text.append("\n  Retries = ").append(health.getRetries());
-        text.append("\n  StartPeriod =\t").append(GoDuration.print(DockerText.of(health.getStartPeriod())));
-        text.append("\n  Timeout =\t").append(GoDuration.print(DockerText.of(health.getTimeout())));
+        text.append("\n  StartPeriod =\t").append(GoDuration.format(DockerText.of(health.getStartPeriod())));
+        text.append("\n  Timeout =\t").append(GoDuration.format(DockerText.of(health.getTimeout())));
         if (health.getTestCount() > 0) {
             text.append("\n  Tests:");
-            for (String word : health.getTestList()) {
-                text.append("\n\t Test = ").append(word);
+            for (String value : health.getTestList()) {
+                text.append("\n\t Test = ").append(value);
             }
             text.append(' ');
         }

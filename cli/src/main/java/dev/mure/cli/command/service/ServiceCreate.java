@@ -4,12 +4,12 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.follow.FollowOptions;
+import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.docker.RandomName;
 import dev.mure.v1.CreateServiceRequest;
@@ -20,15 +20,15 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure service create}. */
 final class ServiceCreate implements Command {
-    private static final String EXITS =
+    private static final String EXIT_CODE_HELP =
             "Waits until all tasks run. Ends with 13 when for the update's progress deadline no further task does.";
-    private static final int MAX_INVENTED_NAMES = 5;
+    private static final int MAX_RANDOM_NAME_ATTEMPTS = 5;
 
     @Override
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs
                 .command("[OPTIONS] IMAGE [COMMAND] [ARG...]",
-                        "Create a service: a number of tasks that run the same image.", "", EXITS)
+                        "Create a service: a number of tasks that run the same image.", "", EXIT_CODE_HELP)
                 .value("--name", "NAME", "Name of the service; one is made up if it is not given.")
                 .value("--mode", "MODE",
                         "replicated (default): a number of tasks; global: one task on each node; replicated-job and global-job: the same for"
@@ -45,13 +45,13 @@ final class ServiceCreate implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        if (flags.someArguments("IMAGE").getFirst().isEmpty()) {
-            throw new UsageErrors("missing argument: IMAGE");
+        if (flags.requireArguments("IMAGE").getFirst().isEmpty()) {
+            throw new CliUsageException("missing argument: IMAGE");
         }
         CreateServiceResponse created = create(invocation, flags.value("--name"));
         invocation.warn(created.getWarningsList());
         invocation.out().append(created.getId()).append('\n');
-        return FollowOptions.of(invocation, created.getId(), created.getId(), created.getIndex(), new ConvergenceGoal.Stable());
+        return ChangeFollower.follow(invocation, created.getId(), created.getId(), created.getIndex(), new ConvergenceGoal.Stable());
     }
 
     private static CreateServiceResponse create(Invocation invocation, @Nullable String name) {
@@ -59,16 +59,16 @@ final class ServiceCreate implements Command {
                 CreateServiceRequest.newBuilder().setImageChoice(ImageFlags.choice(invocation.flags()));
         ImageFlags.login(invocation.flags(), invocation.environment(), invocation.flags().arguments().getFirst())
                 .ifPresent(request::setRegistryLogin);
-        for (int tries = 1;; tries++) {
-            String wanted = name != null ? name : RandomName.make(RandomGenerator.getDefault());
+        for (int attempt = 1;; attempt++) {
+            String serviceName = name != null ? name : RandomName.generate(RandomGenerator.getDefault());
             try {
                 return invocation.client()
-                        .call(request.setRequest(invocation.newRequest(0))
-                                .setSpec(SpecFlags.forCreate(invocation.flags(), wanted, invocation.environment()))
+                        .call(request.setRequest(invocation.newRequestId(0))
+                                .setSpec(SpecFlags.forCreate(invocation.flags(), serviceName, invocation.environment()))
                                 .build(), CreateServiceResponse.getDefaultInstance(),
                                 ControlClient.lookingUp(request.getImageChoice()));
             } catch (ControlException e) {
-                if (name != null || e.code() != Code.ALREADY_EXISTS || tries == MAX_INVENTED_NAMES) {
+                if (name != null || e.code() != Code.ALREADY_EXISTS || attempt == MAX_RANDOM_NAME_ATTEMPTS) {
                     throw e;
                 }
             }

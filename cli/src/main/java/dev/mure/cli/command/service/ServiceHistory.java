@@ -36,7 +36,7 @@ final class ServiceHistory implements Command {
         ListRevisionsResponse response = invocation.client().call(ListRevisionsRequest.newBuilder()
                 .setService(service).setConsistency(StaleReads.consistency(flags)).build(),
                 ListRevisionsResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<RevisionView> revisions = response.getRevisionsList();
         if (flags.isSet("--quiet") && flags.value("--format") == null) {
             for (RevisionView view : revisions) {
@@ -53,7 +53,7 @@ final class ServiceHistory implements Command {
             listing.add(Long.toString(revision.getNumber()),
                     HumanDuration.ago(DockerText.since(revision.getMeta().getCreatedAt(),
                             invocation.environment().time().now())),
-                    DockerText.familiar(revision.getTask().getContainer().getImage()), state(view),
+                    DockerText.withoutDigest(revision.getTask().getContainer().getImage()), state(view),
                     Integer.toString(view.getRunningTasks()), DockerText.of(revision.getMeta().getCreatedAt()),
                     revision.getImageDigest());
         }
@@ -61,16 +61,16 @@ final class ServiceHistory implements Command {
     }
 
     private static String state(RevisionView view) {
-        List<String> words = new ArrayList<>();
+        List<String> states = new ArrayList<>();
         if (view.getCurrent()) {
-            words.add("current");
+            states.add("current");
         }
         if (view.getRevision().getStable()) {
-            words.add("stable");
+            states.add("stable");
         }
         if (view.getRollbackTarget()) {
-            words.add("rollback target");
+            states.add("rollback target");
         }
-        return String.join(", ", words);
+        return String.join(", ", states);
     }
 }

@@ -31,9 +31,9 @@ final class ServiceInspect implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> names = flags.someArguments("SERVICE");
+        List<String> names = flags.requireArguments("SERVICE");
         boolean pretty = InspectFlags.isPretty(flags);
-        long revision = flags.has("--revision") ? flags.number("--revision") : 0;
+        long revision = flags.has("--revision") ? flags.positiveNumber("--revision") : 0;
         List<String> errors = new ArrayList<>();
         List<Object> documents = new ArrayList<>();
         for (String name : names) {
@@ -42,7 +42,7 @@ final class ServiceInspect implements Command {
                         .call(GetServiceRequest.newBuilder().setService(name).setRevision(revision)
                                 .setConsistency(StaleReads.consistency(flags)).build(),
                                 GetServiceResponse.getDefaultInstance());
-                StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+                StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
                 ServiceView service = response.getService();
                 KnownNetworks networks =
                         KnownNetworks.of(service.getSpec(), invocation, StaleReads.consistency(flags));

@@ -27,12 +27,12 @@ final class ServiceList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, "id", "label", "mode", "name");
         ListServicesRequest request =
-                ListServicesRequest.newBuilder().addAllIds(filters.of("id")).addAllNames(filters.of("name"))
-                        .addAllLabels(filters.of("label")).setConsistency(StaleReads.consistency(flags)).build();
-        List<String> modes = filters.of("mode");
+                ListServicesRequest.newBuilder().addAllIds(filters.valuesOf("id")).addAllNames(filters.valuesOf("name"))
+                        .addAllLabels(filters.valuesOf("label")).setConsistency(StaleReads.consistency(flags)).build();
+        List<String> modes = filters.valuesOf("mode");
         for (String mode : modes) {
             if (!List.of("replicated", "global", "replicated-job", "global-job").contains(mode)) {
                 throw Flags.invalid("--filter mode", mode, SpecFlags.MODES);
@@ -40,7 +40,7 @@ final class ServiceList implements Command {
         }
         List<ServiceView> services = new ArrayList<>();
         ListServicesResponse response = invocation.client().call(request, ListServicesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         for (ServiceView service : response.getServicesList()) {
             if (modes.isEmpty() || modes.contains(ServiceListing.mode(service).replace(' ', '-'))) {
                 services.add(service);

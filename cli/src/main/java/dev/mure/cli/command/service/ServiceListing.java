@@ -28,11 +28,11 @@ public final class ServiceListing {
         Listing listing = new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Name", "NAME"),
                 new Listing.Column("Mode", "MODE"), new Listing.Column("Replicas", "REPLICAS"),
                 new Listing.Column("Image", "IMAGE"),
-                new Listing.Column("Ports", "PORTS"), new Listing.Column("Error", "ERROR", hasTrouble(services))));
+                new Listing.Column("Ports", "PORTS"), new Listing.Column("Error", "ERROR", hasErrors(services))));
         for (ServiceView service : services) {
             listing.add(DockerText.shortId(service.getId()), service.getSpec().getName(), mode(service),
                     replicas(service),
-                    DockerText.familiar(service.getSpec().getTask().getContainer().getImage()),
+                    DockerText.withoutDigest(service.getSpec().getTask().getContainer().getImage()),
                     PortListText.printRanges(service.getSpec().getEndpoint().getPortsList()),
                     service.getTrouble().isEmpty() ? "" : "\"" + service.getTrouble().replace('\n', ' ') + "\"");
         }
@@ -40,7 +40,7 @@ public final class ServiceListing {
     }
 
     /** True if any service has an error; otherwise the table has only Docker's columns. */
-    private static boolean hasTrouble(List<ServiceView> services) {
+    private static boolean hasErrors(List<ServiceView> services) {
         for (ServiceView service : services) {
             if (!service.getTrouble().isEmpty()) {
                 return true;

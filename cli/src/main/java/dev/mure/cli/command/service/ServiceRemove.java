@@ -21,12 +21,12 @@ final class ServiceRemove implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<String> services = invocation.flags().someArguments("SERVICE");
+        List<String> services = invocation.flags().requireArguments("SERVICE");
         ExitCode exitCode = ExitCode.OK;
         for (String service : services) {
             try {
                 invocation.client()
-                        .call(RemoveServiceRequest.newBuilder().setRequest(invocation.newRequest(0))
+                        .call(RemoveServiceRequest.newBuilder().setRequest(invocation.newRequestId(0))
                                 .setService(service).build(), RemoveServiceResponse.getDefaultInstance());
                 invocation.out().append(service).append('\n');
             } catch (ControlException e) {

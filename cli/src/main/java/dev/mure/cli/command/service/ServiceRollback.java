@@ -4,7 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.follow.FollowOptions;
+import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
@@ -30,7 +30,7 @@ final class ServiceRollback implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String service = flags.onlyArgument("SERVICE");
-        return rollBack(invocation, service, flags.has("--to") ? flags.number("--to") : 0);
+        return rollBack(invocation, service, flags.has("--to") ? flags.positiveNumber("--to") : 0);
     }
 
     /**
@@ -45,14 +45,14 @@ final class ServiceRollback implements Command {
             return RolloutPlan.show(invocation, service, PlanRolloutRequest.newBuilder().setRollback(request));
         }
         RollbackServiceResponse response = invocation.client()
-                .call(request.setRequest(invocation.newRequest(0)).build(),
+                .call(request.setRequest(invocation.newRequestId(0)).build(),
                         RollbackServiceResponse.getDefaultInstance());
         invocation.out().append(service).append('\n');
         if (response.getUnchanged()) {
             invocation.out().append("revision " + response.getRevision() + " runs already, nothing was changed\n");
             return ExitCode.OK;
         }
-        return FollowOptions.of(invocation, service, response.getId(), response.getIndex(),
-                new ConvergenceGoal.TakenBack(response.getRevision()));
+        return ChangeFollower.follow(invocation, service, response.getId(), response.getIndex(),
+                new ConvergenceGoal.RolledBack(response.getRevision()));
     }
 }

@@ -4,7 +4,7 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.follow.FollowOptions;
+import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ServiceSpec;
@@ -16,15 +16,15 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure service scale}. */
 final class ServiceScale implements Command {
 
-    private record Wish(String service, int replicas) {
-        static Wish parse(String argument) {
+    private record ScaleTarget(String service, int replicas) {
+        static ScaleTarget parse(String argument) {
             int equals = argument.lastIndexOf('=');
             if (equals <= 0) {
                 throw Flags.invalid("SERVICE=REPLICAS", argument,
                         "a service and its number of tasks, for example web=3");
             }
             String service = argument.substring(0, equals);
-            return new Wish(service,
+            return new ScaleTarget(service,
                     Flags.count("the replicas of " + service, argument.substring(equals + 1), SpecFlags.MAX_REPLICAS));
         }
 
@@ -36,7 +36,7 @@ final class ServiceScale implements Command {
         }
     }
 
-    private record Done(String service, UpdateServiceResponse response) {}
+    private record ScaledService(String service, UpdateServiceResponse response) {}
 
     @Override
     public CommandSpec spec() {
@@ -49,17 +49,17 @@ final class ServiceScale implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        List<Wish> wishes = new ArrayList<>();
-        for (String argument : invocation.flags().someArguments("SERVICE=REPLICAS")) {
-            wishes.add(Wish.parse(argument));
+        List<ScaleTarget> targets = new ArrayList<>();
+        for (String argument : invocation.flags().requireArguments("SERVICE=REPLICAS")) {
+            targets.add(ScaleTarget.parse(argument));
         }
         ExitCode exitCode = ExitCode.OK;
-        List<Done> done = new ArrayList<>();
-        for (Wish wish : wishes) {
+        List<ScaledService> scaled = new ArrayList<>();
+        for (ScaleTarget target : targets) {
             try {
-                done.add(new Done(wish.service(),
-                        ServiceUpdater.scale(invocation, wish.service(), wish::apply).response()));
-                invocation.out().append(wish.service() + " scaled to " + wish.replicas() + "\n");
+                scaled.add(new ScaledService(target.service(),
+                        ServiceUpdater.scale(invocation, target.service(), target::apply).response()));
+                invocation.out().append(target.service() + " scaled to " + target.replicas() + "\n");
             } catch (CommandException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
@@ -68,9 +68,9 @@ final class ServiceScale implements Command {
                 exitCode = ExitCode.FAILURE;
             }
         }
-        for (Done service : done) {
-            ExitCode followed = FollowOptions.of(invocation, service.service(), service.response());
-            exitCode = exitCode == ExitCode.OK ? followed : exitCode;
+        for (ScaledService service : scaled) {
+            ExitCode result = ChangeFollower.follow(invocation, service.service(), service.response());
+            exitCode = exitCode == ExitCode.OK ? result : exitCode;
         }
         return exitCode;
     }

@@ -27,7 +27,7 @@ final class ServiceTasks implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> services = flags.someArguments("SERVICE");
+        List<String> services = flags.requireArguments("SERVICE");
         ListTasksRequest filter = TaskList.filter(invocation);
         List<TaskView> tasks = new ArrayList<>();
         List<String> errors = new ArrayList<>();
@@ -36,7 +36,7 @@ final class ServiceTasks implements Command {
                 ListTasksResponse response =
                         invocation.client().call(filter.toBuilder().addServices(service).build(),
                                 ListTasksResponse.getDefaultInstance());
-                StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+                StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
                 tasks.addAll(response.getTasksList());
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {

@@ -5,11 +5,11 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.ListFlags;
-import dev.mure.cli.command.follow.FollowOptions;
+import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.plan.UpdatePlanText;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.progress.Convergence;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.PlanUpdateRequest;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure service update}. Without a flag it resumes a paused update. */
 final class ServiceUpdate implements Command {
     private static final String[] REMOVALS_AND_QUIET =
-            Stream.concat(Stream.of("--quiet"), SpecTable.LISTS.stream().map(ListFlags::remove))
+            Stream.concat(Stream.of("--quiet"), SpecTable.LISTS.stream().map(ListFlags::removeFlag))
                     .toArray(String[]::new);
 
     @Override
@@ -51,11 +51,11 @@ final class ServiceUpdate implements Command {
         String service = flags.onlyArgument("SERVICE");
         if (flags.isSet("--rollback")) {
             if (flags.hasOtherThan("--rollback", "--detach", "--quiet", "--plan")) {
-                throw new UsageErrors("other flags may not be combined with --rollback");
+                throw new CliUsageException("other flags may not be combined with --rollback");
             }
             return ServiceRollback.rollBack(invocation, service, 0);
         }
-        long ifRevision = flags.has("--if-revision") ? flags.number("--if-revision") : 0;
+        long ifRevision = flags.has("--if-revision") ? flags.positiveNumber("--if-revision") : 0;
         // Parse the flags once before sending anything, so that usage errors are reported even if no manager is
         // reachable.
         SpecFlags.forUpdate(flags, ServiceSpec.getDefaultInstance(), invocation.environment());
@@ -63,8 +63,8 @@ final class ServiceUpdate implements Command {
             @Override
             public ServiceSpec apply(ServiceSpec current) {
                 KnownNetworks networks = KnownNetworks.forUpdate(current, invocation);
-                return networks.pinned(
-                        SpecFlags.forUpdate(flags, networks.named(current, flags), invocation.environment()));
+                return networks.withIds(
+                        SpecFlags.forUpdate(flags, networks.withNames(current, flags), invocation.environment()));
             }
 
             @Override
@@ -77,24 +77,24 @@ final class ServiceUpdate implements Command {
         };
         boolean resumes = !flags.hasOtherThan("--detach", "--quiet", "--plan", "--if-revision");
         if (flags.isSet("--plan")) {
-            return plan(invocation, service, ServiceUpdater.read(invocation, service, change, ifRevision), resumes);
+            return plan(invocation, service, ServiceUpdater.prepare(invocation, service, change, ifRevision), resumes);
         }
-        ServiceUpdater.Made made = resumes
+        ServiceUpdater.UpdateResult result = resumes
                 ? ServiceUpdater.resume(invocation, service, ifRevision)
-                : ServiceUpdater.make(invocation, service, change, ifRevision);
-        SpecFlags.removalWarnings(invocation, made.before().getSpec()).tell(invocation);
-        invocation.warn(made.response().getWarningsList());
+                : ServiceUpdater.update(invocation, service, change, ifRevision);
+        SpecFlags.removalWarnings(invocation, result.before().getSpec()).print(invocation);
+        invocation.warn(result.response().getWarningsList());
         invocation.out().append(service).append('\n');
-        boolean unchanged = made.response().getEffect() == UpdateServiceResponse.Effect.UNCHANGED;
-        if (unchanged && Convergence.isPaused(made.before())) {
-            return stayPaused(invocation, service, made.before().getRollout());
+        boolean unchanged = result.response().getEffect() == UpdateServiceResponse.Effect.UNCHANGED;
+        if (unchanged && Convergence.isPaused(result.before())) {
+            return reportStillPaused(invocation, service, result.before().getRollout());
         }
-        return FollowOptions.of(invocation, service, made.response());
+        return ChangeFollower.follow(invocation, service, result.response());
     }
 
-    private static ExitCode plan(Invocation invocation, String service, ServiceUpdater.Planned planned,
+    private static ExitCode plan(Invocation invocation, String service, ServiceUpdater.PreparedUpdate planned,
             boolean resumes) {
-        SpecFlags.removalWarnings(invocation, planned.before().getSpec()).tell(invocation);
+        SpecFlags.removalWarnings(invocation, planned.before().getSpec()).print(invocation);
         PlanUpdateResponse plan = !resumes && planned.changesNothing()
                 ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
                 : invocation.client().call(PlanUpdateRequest.newBuilder().setUpdate(planned.request()).build(),
@@ -109,11 +109,11 @@ final class ServiceUpdate implements Command {
      * Reports that the rollout stays paused. A retried update exits with the same code as the first attempt, except
      * that removing only absent entries counts as success.
      */
-    private static ExitCode stayPaused(Invocation invocation, String service, Rollout rollout) {
+    private static ExitCode reportStillPaused(Invocation invocation, String service, Rollout rollout) {
         Flags flags = invocation.flags();
         invocation.err().append("mure: nothing was changed, and the rollout stays paused (")
                 .append(rollout.getMessage())
-                .append("): ").append(Convergence.howToGoOn(service)).append('\n');
+                .append("): ").append(Convergence.resumeHint(service)).append('\n');
         return flags.isSet("--detach") || !flags.hasOtherThan(REMOVALS_AND_QUIET) ? ExitCode.OK : ExitCode.PAUSED;
     }
 }

@@ -25,9 +25,9 @@ import java.util.concurrent.ThreadLocalRandom;
 /** Updates a service's spec by read-modify-write, and retries when a concurrent update causes a version conflict. */
 final class ServiceUpdater {
     /** Maximum time to retry while other clients change the same service. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final int SHORTEST_PAUSE_MILLIS = 20;
-    private static final int MOST_DOUBLINGS = 5;
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+    private static final int BASE_BACKOFF_MILLIS = 20;
+    private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
     /** A change to a spec. Applied again to the newer spec after a version conflict. */
     @FunctionalInterface
@@ -44,7 +44,7 @@ final class ServiceUpdater {
      * @param index the state index of the read
      * @param request the request that would apply the change
      */
-    record Planned(ServiceView before, long index, UpdateServiceRequest request) {
+    record PreparedUpdate(ServiceView before, long index, UpdateServiceRequest request) {
         boolean changesNothing() {
             return request.getSpec().equals(before.getSpec()) && !request.hasRegistryLogin()
                     && request.getImageChoice() != ImageChoice.IMAGE_CHOICE_LOOK_UP;
@@ -54,7 +54,7 @@ final class ServiceUpdater {
          * True if the request supplies a registry login while the rollout is paused because nodes could not pull the
          * image.
          */
-        boolean mendsPause() {
+        boolean fixesPauseCause() {
             Rollout rollout = before.getRollout();
             return request.hasRegistryLogin() && rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
                     && rollout.getFailure().getKind() == FailureKind.FAILURE_KIND_IMAGE;
@@ -67,7 +67,7 @@ final class ServiceUpdater {
      * @param before the service before the update
      * @param sent false if there was nothing to change, so no update request was sent
      */
-    record Made(ServiceView before, boolean sent, UpdateServiceResponse response) {}
+    record UpdateResult(ServiceView before, boolean sent, UpdateServiceResponse response) {}
 
     private ServiceUpdater() {}
 
@@ -77,75 +77,75 @@ final class ServiceUpdater {
      *
      * @param ifRevision the required number of the current revision; 0 for any
      */
-    static Made make(Invocation invocation, String service, Change change, long ifRevision) {
-        return make(invocation, service, change, ifRevision, Pause.KEPT);
+    static UpdateResult update(Invocation invocation, String service, Change change, long ifRevision) {
+        return update(invocation, service, change, ifRevision, PauseHandling.KEEP_PAUSED);
     }
 
     /** Changes the number of tasks, which never resumes a rollout. */
-    static Made scale(Invocation invocation, String service, Change change) {
-        return make(invocation, service, change, 0, Pause.UNTOUCHED);
+    static UpdateResult scale(Invocation invocation, String service, Change change) {
+        return update(invocation, service, change, 0, PauseHandling.UNAFFECTED);
     }
 
     /** Sends the spec unchanged, which resumes a paused rollout. */
-    static Made resume(Invocation invocation, String service, long ifRevision) {
-        return make(invocation, service, current -> current, ifRevision, Pause.ENDED);
+    static UpdateResult resume(Invocation invocation, String service, long ifRevision) {
+        return update(invocation, service, current -> current, ifRevision, PauseHandling.RESUME);
     }
 
     /** The effect of an update on a paused rollout. */
-    private enum Pause {
+    private enum PauseHandling {
         /** The change cannot resume the rollout, whichever version the managers run. */
-        UNTOUCHED,
+        UNAFFECTED,
         /** The request sets the flag that keeps the rollout paused. */
-        KEPT,
-        ENDED
+        KEEP_PAUSED,
+        RESUME
     }
 
-    private static Made make(Invocation invocation, String service, Change change, long ifRevision, Pause pause) {
+    private static UpdateResult update(Invocation invocation, String service, Change change, long ifRevision, PauseHandling pauseHandling) {
         TimeSource time = invocation.environment().time();
-        Deadline end = Deadline.in(TIMEOUT, time::nanoTime);
-        for (int tries = 0;; tries++) {
-            Planned planned = read(invocation, service, change, ifRevision);
-            if (pause != Pause.ENDED && planned.changesNothing()) {
-                return new Made(planned.before(), false, UpdateServiceResponse.newBuilder()
-                        .setId(planned.before().getId()).setEffect(UpdateServiceResponse.Effect.UNCHANGED)
-                        .setRevision(planned.before().getRevision()).setIndex(planned.index()).build());
+        Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
+        for (int attempt = 0;; attempt++) {
+            PreparedUpdate prepared = prepare(invocation, service, change, ifRevision);
+            if (pauseHandling != PauseHandling.RESUME && prepared.changesNothing()) {
+                return new UpdateResult(prepared.before(), false, UpdateServiceResponse.newBuilder()
+                        .setId(prepared.before().getId()).setEffect(UpdateServiceResponse.Effect.UNCHANGED)
+                        .setRevision(prepared.before().getRevision()).setIndex(prepared.index()).build());
             }
-            boolean keep = pause == Pause.KEPT && Convergence.isPaused(planned.before()) && !planned.mendsPause();
+            boolean keepPaused = pauseHandling == PauseHandling.KEEP_PAUSED && Convergence.isPaused(prepared.before()) && !prepared.fixesPauseCause();
             try {
-                return new Made(planned.before(), true, invocation.client()
-                        .call(planned.request().toBuilder().setKeepPaused(keep).build(),
+                return new UpdateResult(prepared.before(), true, invocation.client()
+                        .call(prepared.request().toBuilder().setKeepPaused(keepPaused).build(),
                                 UpdateServiceResponse.getDefaultInstance(),
-                                ControlClient.lookingUp(planned.request().getImageChoice())));
+                                ControlClient.lookingUp(prepared.request().getImageChoice())));
             } catch (ControlException e) {
-                if (e.code() != Code.ABORTED || end.isOver()) {
+                if (e.code() != Code.ABORTED || deadline.isExpired()) {
                     throw e;
                 }
             }
-            time.pause(pauseAfter(tries));
+            time.sleep(backoff(attempt));
         }
     }
 
     /** Returns an exponential backoff with jitter, so that scripts that start concurrently do not keep colliding. */
-    private static Duration pauseAfter(int tries) {
-        int longest = SHORTEST_PAUSE_MILLIS << Math.min(tries, MOST_DOUBLINGS);
-        return Duration.ofMillis(ThreadLocalRandom.current().nextInt(1, longest + 1));
+    private static Duration backoff(int attempt) {
+        int maxMillis = BASE_BACKOFF_MILLIS << Math.min(attempt, MAX_BACKOFF_DOUBLINGS);
+        return Duration.ofMillis(ThreadLocalRandom.current().nextInt(1, maxMillis + 1));
     }
 
     /** Reads the service and prepares the update for its current spec. */
-    static Planned read(Invocation invocation, String service, Change change, long ifRevision) {
-        GetServiceResponse read =
+    static PreparedUpdate prepare(Invocation invocation, String service, Change change, long ifRevision) {
+        GetServiceResponse response =
                 invocation.client().call(GetServiceRequest.newBuilder().setService(service).build(),
                         GetServiceResponse.getDefaultInstance());
-        long revision = read.getService().getRevision();
+        long revision = response.getService().getRevision();
         if (ifRevision != 0 && revision != ifRevision) {
             throw new CommandException(ExitCode.FAILURE, "service " + service + " is at revision " + revision + ", not "
                     + ifRevision + ": nothing was changed");
         }
         UpdateServiceRequest.Builder request = UpdateServiceRequest.newBuilder()
-                .setRequest(invocation.newRequest(read.getIndex())).setService(read.getService().getId())
-                .setSpecVersion(read.getService().getSpecVersion()).setIfRevision(ifRevision)
-                .setSpec(change.apply(read.getService().getSpec()));
+                .setRequest(invocation.newRequestId(response.getIndex())).setService(response.getService().getId())
+                .setSpecVersion(response.getService().getSpecVersion()).setIfRevision(ifRevision)
+                .setSpec(change.apply(response.getService().getSpec()));
         change.complete(request);
-        return new Planned(read.getService(), read.getIndex(), request.build());
+        return new PreparedUpdate(response.getService(), response.getIndex(), request.build());
     }
 }

@@ -8,7 +8,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.RemovalWarnings;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.CliEnvironment;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.ShareText;
 import dev.mure.docker.ShellWords;
 import dev.mure.spec.SharedMemory;
@@ -31,21 +31,21 @@ final class SpecFlags {
     /** The schema's upper bound. */
     static final int MAX_REPLICAS = 100_000;
 
-    private static final String UPDATES = "Updates";
+    private static final String UPDATES_GROUP = "Updates";
     static final String MODES = "replicated, global, replicated-job or global-job";
 
     private SpecFlags() {}
 
     /** Docker's flags that apply only to Windows containers. */
-    private static final List<UnsupportedFlag> FOREIGN = List.of(
+    private static final List<UnsupportedFlag> UNSUPPORTED_FLAGS = List.of(
             new UnsupportedFlag("--isolation", true, List.of("", "default"), "it is for containers of Windows"),
             new UnsupportedFlag("--credential-spec", true, List.of(""), "it is for containers of Windows"));
 
     static FlagSpecs declare(FlagSpecs specs) {
-        FOREIGN.forEach(flag -> flag.declare(specs));
+        UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
         specs.value("--replicas", "COUNT", "Number of tasks; of a job how often it is to get done. Default 1.")
                 .value("--max-concurrent", "COUNT", "Tasks of a job that run at a time; 0 = all (default).")
-                .group(UPDATES)
+                .group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
                         "Most tasks that updates, rollbacks and drains together take out of service; none = as many as the"
                                 + " parallelism (default).");
@@ -62,14 +62,14 @@ final class SpecFlags {
     }
 
     private static void apply(Flags flags, ServiceSpec.Builder spec) {
-        FOREIGN.forEach(flag -> flag.check(flags));
+        UNSUPPORTED_FLAGS.forEach(flag -> flag.check(flags));
         if (flags.has("--replicas")) {
             scale(spec, flags.count("--replicas", MAX_REPLICAS),
-                    () -> new UsageErrors("replicas can only be used with replicated or replicated-job mode"));
+                    () -> new CliUsageException("replicas can only be used with replicated or replicated-job mode"));
         }
         if (flags.has("--max-concurrent")) {
             if (!spec.hasReplicatedJob()) {
-                throw new UsageErrors("max-concurrent can only be used with replicated-job mode");
+                throw new CliUsageException("max-concurrent can only be used with replicated-job mode");
             }
             spec.getReplicatedJobBuilder().setMaxConcurrent(flags.count("--max-concurrent", MAX_REPLICAS));
         }
@@ -87,7 +87,7 @@ final class SpecFlags {
             }
         }
         if ((spec.hasReplicatedJob() || spec.hasGlobalJob()) && "any".equals(flags.value("--restart-condition"))) {
-            throw new UsageErrors(
+            throw new CliUsageException(
                     "restart-condition any can't be used with jobs, which end with their work: use on-failure or none");
         }
         PolicyFlags.UPDATE.apply(flags, spec);
@@ -109,7 +109,7 @@ final class SpecFlags {
      *
      * @param globalModeError supplies the exception for a global service or job, which cannot be scaled
      */
-    static void scale(ServiceSpec.Builder spec, int replicas, Supplier<RuntimeException> objection) {
+    static void scale(ServiceSpec.Builder spec, int replicas, Supplier<RuntimeException> globalModeError) {
         switch (spec.getModeCase()) {
             case REPLICATED, MODE_NOT_SET -> spec.getReplicatedBuilder().setReplicas(replicas);
             case REPLICATED_JOB -> {
@@ -120,7 +120,7 @@ final class SpecFlags {
                 }
                 job.setTotalCompletions(replicas);
             }
-            case GLOBAL, GLOBAL_JOB -> throw objection.get();
+            case GLOBAL, GLOBAL_JOB -> throw globalModeError.get();
         }
     }
 
@@ -142,11 +142,11 @@ final class SpecFlags {
                 new EnvEdits(environment).addFiles("--env-file", flags.values("--env-file")).entries());
         SpecTable.LISTS.forEach(list -> list.applyToNew(flags, spec, environment));
         apply(flags, spec);
-        return complete(spec);
+        return buildNormalized(spec);
     }
 
     /** Builds the spec, omitting an endpoint spec that has only defaults, as the managers do. */
-    private static ServiceSpec complete(ServiceSpec.Builder spec) {
+    private static ServiceSpec buildNormalized(ServiceSpec.Builder spec) {
         EndpointSpec endpoint = spec.getEndpoint();
         return endpoint.getPortsCount() == 0 && endpoint.getMode() != EndpointSpec.Mode.DNSRR
                 && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance()) && !endpoint.hasShutdownDelay()
@@ -176,14 +176,14 @@ final class SpecFlags {
         if (arguments != null) {
             container.clearArgs().addAllArgs(Flags.parse("--args", arguments, ShellWords::split));
         }
-        return complete(spec);
+        return buildNormalized(spec);
     }
 
     /** Returns the warnings about {@code update}'s removals. */
     static RemovalWarnings removalWarnings(Invocation invocation, ServiceSpec current) {
         RemovalWarnings warnings = new RemovalWarnings();
-        ServiceSpec named = KnownNetworks.forUpdate(current, invocation).named(current, invocation.flags());
-        SpecTable.LISTS.forEach(list -> list.warnOfRemovals(invocation.flags(), named, warnings));
+        ServiceSpec named = KnownNetworks.forUpdate(current, invocation).withNames(current, invocation.flags());
+        SpecTable.LISTS.forEach(list -> list.checkRemovals(invocation.flags(), named, warnings));
         return warnings;
     }
 }

@@ -13,8 +13,8 @@ import java.util.List;
  * a field.
  */
 final class SpecTable {
-    private static final long LEAST_NANO_CPUS = 1_000_000;
-    private static final long LEAST_MEMORY_BYTES = 4L << 20;
+    private static final long MIN_NANO_CPUS = 1_000_000;
+    private static final long MIN_MEMORY_BYTES = 4L << 20;
     private static final String UNLIMITED = "-1";
 
     /** The single-value flags of {@code create} and {@code update}. */
@@ -24,7 +24,7 @@ final class SpecTable {
             FieldFlag.of("--hostname", "NAME", "Host name of the container; {{.Task.Slot}} and the like are filled in.",
                     "task.container.hostname"),
             new FieldFlag("", "--entrypoint", "COMMAND", "Replaces the image's entrypoint.", "task.container.command",
-                    SpecTable::words),
+                    SpecTable::parseCommand),
             FieldFlag.of("--read-only", "", "Mount the container's root filesystem as read only.",
                     "task.container.read_only"),
             FieldFlag.of("--init", "", "Run an init inside each container that forwards signals and reaps processes.",
@@ -60,28 +60,28 @@ final class SpecTable {
                     "Time in which restarts are counted; 0s = for ever (default).", "task.restart.window"),
             new FieldFlag("", "--limit-cpu", "CPUS",
                     "CPUs that a task may use, for example 0.5; 0 = no limit (default).",
-                    "task.resources.limits.nano_cpus", SpecTable::nanoCpus),
+                    "task.resources.limits.nano_cpus", SpecTable::parseNanoCpus),
             new FieldFlag("", "--limit-memory", "BYTES",
                     "Memory that a task may use, for example 512M; 0 = no limit (default).",
-                    "task.resources.limits.memory_bytes", SpecTable::memoryBytes),
+                    "task.resources.limits.memory_bytes", SpecTable::parseMemoryBytes),
             new FieldFlag("", "--limit-pids", "COUNT",
                     "Processes and threads that a task may have; 0 = no limit (default).",
                     "task.resources.limits.pids", (flags, name, field) -> (long) flags.count(name, Integer.MAX_VALUE)),
             new FieldFlag("", "--memory-swap", "BYTES",
                     "Swap that a task may use beside its memory limit; -1 = no limit. Default: as much as the limit.",
-                    "task.resources.swap_bytes", SpecTable::swapBytes),
+                    "task.resources.swap_bytes", SpecTable::parseSwapBytes),
             new FieldFlag("", "--memory-swappiness", "PERCENT",
                     "How readily the kernel swaps it out, 0 to 100; -1 = as the node does (default).",
-                    "task.resources.memory_swappiness", SpecTable::signed),
+                    "task.resources.memory_swappiness", SpecTable::parseSigned),
             new FieldFlag("", "--oom-score-adj", "SCORE",
                     "Who is killed when a node's memory is used up: from -1000, the last, to 1000. Default 0.",
-                    "task.container.oom_score_adj", SpecTable::signed),
+                    "task.container.oom_score_adj", SpecTable::parseSigned),
             new FieldFlag("", "--reserve-cpu", "CPUS",
                     "CPUs that are set aside for a task on its node; 0 = none (default).",
-                    "task.resources.reservations.nano_cpus", SpecTable::nanoCpus),
+                    "task.resources.reservations.nano_cpus", SpecTable::parseNanoCpus),
             new FieldFlag("", "--reserve-memory", "BYTES",
                     "Memory that is set aside for a task on its node; 0 = none (default).",
-                    "task.resources.reservations.memory_bytes", SpecTable::memoryBytes),
+                    "task.resources.reservations.memory_bytes", SpecTable::parseMemoryBytes),
             FieldFlag.of("--endpoint-mode", "MODE",
                     "What the service's name leads to in its networks: vip, one address for all tasks, or dnsrr,"
                             + " the address of each task. Default vip.",
@@ -143,7 +143,7 @@ final class SpecTable {
     private SpecTable() {}
 
     static String group(ListFlags<?> list) {
-        return group(list.place().paths().getFirst());
+        return group(list.accessor().paths().getFirst());
     }
 
     /** Returns the help group of a flag, based on the field that it sets. */
@@ -162,31 +162,31 @@ final class SpecTable {
                 : path.startsWith("task.") ? "Container" : "";
     }
 
-    private static Object words(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseCommand(Flags flags, String name, FieldDescriptor field) {
         return Flags.parse(name, String.valueOf(flags.value(name)), ShellWords::split);
     }
 
-    private static Object nanoCpus(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseNanoCpus(Flags flags, String name, FieldDescriptor field) {
         long nanoCpus = flags.nanoCpus(name);
-        if (nanoCpus != 0 && nanoCpus < LEAST_NANO_CPUS) {
+        if (nanoCpus != 0 && nanoCpus < MIN_NANO_CPUS) {
             throw Flags.invalid(name, String.valueOf(flags.value(name)), "at least 0.001 CPUs, or 0 for none");
         }
         return nanoCpus;
     }
 
-    private static Object memoryBytes(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseMemoryBytes(Flags flags, String name, FieldDescriptor field) {
         long bytes = flags.bytes(name);
-        if (bytes != 0 && bytes < LEAST_MEMORY_BYTES) {
+        if (bytes != 0 && bytes < MIN_MEMORY_BYTES) {
             throw Flags.invalid(name, String.valueOf(flags.value(name)), "at least 4M, or 0 for none");
         }
         return bytes;
     }
 
-    private static Object swapBytes(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseSwapBytes(Flags flags, String name, FieldDescriptor field) {
         return UNLIMITED.equals(flags.value(name)) ? -1L : flags.bytes(name);
     }
 
-    private static Object signed(Flags flags, String name, FieldDescriptor field) {
+    private static Object parseSigned(Flags flags, String name, FieldDescriptor field) {
         String text = String.valueOf(flags.value(name));
         if (!text.matches("-?\\d{1,9}")) {
             throw Flags.invalid(name, text, "a number");

@@ -22,7 +22,7 @@ final class StringSetEdits implements ListFlags.Rule<String> {
     }
 
     @Override
-    public boolean finds(List<String> list, String removed, String removeFlag) {
+    public boolean matchesAny(List<String> list, String removed, String removeFlag) {
         return list.contains(removed);
     }
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * Applies flag changes to ulimits, such as {@code nofile=1024:2048}. The result is sorted by name, with each name once.
  */
 final class UlimitEdits implements ListFlags.Rule<Ulimit> {
-    private static final Pattern TEXT = Pattern.compile("([a-z]+)=(-1|\\d{1,18})(?::(-1|\\d{1,18}))?");
+    private static final Pattern ULIMIT = Pattern.compile("([a-z]+)=(-1|\\d{1,18})(?::(-1|\\d{1,18}))?");
 
     @Override
     public List<Ulimit> change(List<Ulimit> limits, List<String> removed, List<String> added, String removeFlag,
@@ -31,7 +31,7 @@ final class UlimitEdits implements ListFlags.Rule<Ulimit> {
     }
 
     @Override
-    public boolean finds(List<Ulimit> limits, String removed, String removeFlag) {
+    public boolean matchesAny(List<Ulimit> limits, String removed, String removeFlag) {
         return names(limits).contains(removed);
     }
 
@@ -41,7 +41,7 @@ final class UlimitEdits implements ListFlags.Rule<Ulimit> {
     }
 
     private static Ulimit parse(String flag, String text) {
-        Matcher matcher = TEXT.matcher(text);
+        Matcher matcher = ULIMIT.matcher(text);
         if (!matcher.matches()) {
             throw Flags.invalid(flag, text, "NAME=SOFT[:HARD], for example nofile=1024:2048, or -1 for no limit");
         }

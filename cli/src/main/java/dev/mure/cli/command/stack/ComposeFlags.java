@@ -5,7 +5,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.compose.ComposeException;
 import dev.mure.compose.ComposeProject;
 import java.io.File;
@@ -19,11 +19,11 @@ import java.util.stream.Stream;
 final class ComposeFlags {
 
     /** The default file names, in Docker Compose's search order. */
-    private static final List<String> USUAL =
+    private static final List<String> DEFAULT_FILES =
             List.of("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml");
 
     /** Compose merges the first of these that exists over a default file. */
-    private static final List<String> OVERRIDES = List.of("compose.override.yml", "compose.override.yaml",
+    private static final List<String> OVERRIDE_FILES = List.of("compose.override.yml", "compose.override.yaml",
             "docker-compose.override.yml", "docker-compose.override.yaml");
 
     private ComposeFlags() {}
@@ -40,19 +40,19 @@ final class ComposeFlags {
     /**
      * Loads the compose project, applies the function to it, and prints warnings about settings that have no effect.
      */
-    static <T> T read(Invocation invocation, boolean interpolate, Function<ComposeProject, T> use) {
+    static <T> T read(Invocation invocation, boolean interpolate, Function<ComposeProject, T> function) {
         Flags flags = invocation.flags();
         List<String> files = files(flags);
         if (!flags.has("--compose-file")) {
-            invocation.warn(unreadOverride(Path.of(""), files.getFirst()));
+            invocation.warn(ignoredOverrideWarning(Path.of(""), files.getFirst()));
         }
         try {
             ComposeProject project = ComposeProject.load(new ComposeProject.Input(files, invocation.in(),
                     invocation.environment().variables(), Path.of(""), flags.values("--env-file"),
                     flags.values("--profile"), interpolate));
-            T made = use.apply(project);
+            T result = function.apply(project);
             invocation.warn(project.warnings());
-            return made;
+            return result;
         } catch (ComposeException e) {
             List<String> errors = e.lines();
             invocation.warn(errors.subList(0, errors.size() - 1));
@@ -64,8 +64,8 @@ final class ComposeFlags {
      * Returns a warning if Compose would also read an override file. Such a file usually holds development settings, so
      * it is deployed only when named explicitly.
      */
-    static List<String> unreadOverride(Path directory, String file) {
-        return OVERRIDES.stream().filter(name -> Files.isRegularFile(directory.resolve(name))).limit(1)
+    static List<String> ignoredOverrideWarning(Path directory, String file) {
+        return OVERRIDE_FILES.stream().filter(name -> Files.isRegularFile(directory.resolve(name))).limit(1)
                 .map(name -> name + " is not read: to include it, add -c " + file + " -c " + name).toList();
     }
 
@@ -76,7 +76,7 @@ final class ComposeFlags {
                     .flatMap(file -> new File(file).exists() ? Stream.of(file) : Stream.of(file.split(",", -1)))
                     .toList();
         }
-        return List.of(USUAL.stream().filter(file -> new File(file).exists()).findFirst()
-                .orElseThrow(() -> new UsageErrors("no compose.yml in this directory: name a file with -c")));
+        return List.of(DEFAULT_FILES.stream().filter(file -> new File(file).exists()).findFirst()
+                .orElseThrow(() -> new CliUsageException("no compose.yml in this directory: name a file with -c")));
     }
 }

@@ -19,7 +19,7 @@ final class StackConfig implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        invocation.flags().noArguments();
+        invocation.flags().requireNoArguments();
         String merged = ComposeFlags.read(invocation, !invocation.flags().isSet("--skip-interpolation"),
                 project -> {
                     project.check();

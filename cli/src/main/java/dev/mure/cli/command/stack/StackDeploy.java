@@ -33,22 +33,22 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure stack deploy}. */
 final class StackDeploy implements Command {
 
-    private static final String RESOLVE = "--resolve-image";
+    private static final String RESOLVE_IMAGE = "--resolve-image";
 
     /** The stack spec, with the compose project that maps it back to locations in the files. */
     private record Application(ComposeProject project, StackSpec stack) {
 
-        String placed(String line) {
-            return project.placed(stack.getName(), line);
+        String withLocation(String line) {
+            return project.addLocation(stack.getName(), line);
         }
 
         /** Returns the manager's warnings, except those that the same validation has already printed locally. */
-        List<String> news(List<String> warnings) {
+        List<String> unprintedWarnings(List<String> warnings) {
             Set<String> printed = stack.getServicesList().stream().map(StackService::getSpec)
                     .flatMap(spec -> SpecValidation.warnings(spec).stream()
                             .map(warning -> "service " + spec.getName() + ": " + warning))
                     .collect(Collectors.toSet());
-            return warnings.stream().filter(warning -> !printed.contains(warning)).map(this::placed).toList();
+            return warnings.stream().filter(warning -> !printed.contains(warning)).map(this::withLocation).toList();
         }
     }
 
@@ -60,7 +60,7 @@ final class StackDeploy implements Command {
                 .aliases("up")
                 .flag("--plan", "Change nothing: say what is new, changed, unchanged and gone, and why.")
                 .flag("--prune", "Remove services that are in no file any more. Those of inactive profiles stay.")
-                .value(RESOLVE, "WHEN", "Look up in the registry what tags mean: always (default), changed or never.");
+                .value(RESOLVE_IMAGE, "WHEN", "Look up in the registry what tags mean: always (default), changed or never.");
         return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(specs)))
                 .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
                 .build();
@@ -84,17 +84,17 @@ final class StackDeploy implements Command {
                     ? plan(invocation, application, request)
                     : deploy(invocation, application, request);
         } catch (ControlException e) {
-            throw new CommandException(e.exitCode(), application.placed(e.getMessage()));
+            throw new CommandException(e.exitCode(), application.withLocation(e.getMessage()));
         }
     }
 
     private static ImageChoice imageChoice(Flags flags) {
-        String when = Objects.requireNonNullElse(flags.value(RESOLVE), "always");
+        String when = Objects.requireNonNullElse(flags.value(RESOLVE_IMAGE), "always");
         return switch (when) {
             case "always" -> ImageFlags.choice(flags);
             case "changed" -> ImageChoice.IMAGE_CHOICE_KEEP;
             case "never" -> ImageChoice.IMAGE_CHOICE_UNSPECIFIED;
-            default -> throw Flags.invalid(RESOLVE, when, "always, changed or never");
+            default -> throw Flags.invalid(RESOLVE_IMAGE, when, "always, changed or never");
         };
     }
 
@@ -104,39 +104,39 @@ final class StackDeploy implements Command {
      */
     private static StackSpec withLogins(StackSpec stack, Invocation invocation) {
         Map<String, Optional<RegistryLogin>> logins = new HashMap<>();
-        StackSpec.Builder with = stack.toBuilder();
-        for (StackService.Builder service : with.getServicesBuilderList()) {
+        StackSpec.Builder builder = stack.toBuilder();
+        for (StackService.Builder service : builder.getServicesBuilderList()) {
             logins.computeIfAbsent(RegistryName.of(service.getSpec().getTask().getContainer().getImage()),
                     registry -> ImageFlags.storedLogin(invocation.environment(), registry))
                     .ifPresent(service::setRegistryLogin);
         }
-        return with.build();
+        return builder.build();
     }
 
     private static ExitCode plan(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
                 PlanStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
-        invocation.warn(application.news(plan.getWarningsList()));
-        plan.getChangesList().stream().flatMap(change -> StackText.planned(change).stream())
+        invocation.warn(application.unprintedWarnings(plan.getWarningsList()));
+        plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
         return ExitCode.OK;
     }
 
     private static ExitCode deploy(Invocation invocation, Application application, DeployStackRequest.Builder request) {
-        DeployStackResponse begun = invocation.client().call(request.setRequest(invocation.newRequest(0)).build(),
+        DeployStackResponse response = invocation.client().call(request.setRequest(invocation.newRequestId(0)).build(),
                 DeployStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
-        invocation.warn(application.news(begun.getWarningsList()));
-        for (StackChange change : begun.getChangesList()) {
+        invocation.warn(application.unprintedWarnings(response.getWarningsList()));
+        for (StackChange change : response.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
-                invocation.out().append(StackText.doing(change))
+                invocation.out().append(StackText.describeAction(change))
                         .append(StackText.remark(change, ", which is in no file: --prune removes it")).append('\n');
             }
         }
         String name = application.stack().getName();
-        if (begun.getRolloutIndex() == 0) {
+        if (response.getRolloutIndex() == 0) {
             invocation.out().append("Stack " + name + " is up to date\n");
             return ExitCode.OK;
         }
-        return new StackFollower(invocation, name).deployed(begun.getRolloutIndex(), begun.getWarningsList());
+        return new StackFollower(invocation, name).followDeployment(response.getRolloutIndex(), response.getWarningsList());
     }
 }

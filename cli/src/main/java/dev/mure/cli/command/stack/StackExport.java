@@ -26,7 +26,7 @@ final class StackExport implements Command {
                 .setStack(invocation.flags().onlyArgument("STACK"))
                 .setConsistency(StaleReads.consistency(invocation.flags()))
                 .build(), ExportStackResponse.getDefaultInstance());
-        StaleReads.mark(invocation, exported.getStaleness(), exported.getIndex());
+        StaleReads.printNotice(invocation, exported.getStaleness(), exported.getIndex());
         invocation.warn(exported.getWarningsList());
         invocation.out().append(ComposeWriter.write(exported.getStack()));
         return ExitCode.OK;

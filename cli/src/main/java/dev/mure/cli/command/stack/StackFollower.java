@@ -22,16 +22,16 @@ import java.util.regex.Pattern;
 
 /** Shows the progress of a stack deployment or rollback, per service, until it ends. */
 final class StackFollower {
-    private static final Duration LOOK = Duration.ofMillis(300);
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Pattern TIME = Pattern.compile("\\b([0-9.]+(h|ms|m|s))+\\b");
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
+    private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Pattern DURATION_PATTERN = Pattern.compile("\\b([0-9.]+(h|ms|m|s))+\\b");
 
     private final Invocation invocation;
     private final String name;
     private final boolean terminal;
     private final RedrawnLines screen;
-    private final Set<String> warned = new HashSet<>();
-    private List<String> shown = List.of();
+    private final Set<String> printedWarnings = new HashSet<>();
+    private List<String> shownLines = List.of();
 
     StackFollower(Invocation invocation, String name) {
         this.invocation = invocation;
@@ -50,48 +50,48 @@ final class StackFollower {
      *
      * @param warnings the warnings that have already been printed
      */
-    ExitCode deployed(long rolloutIndex, List<String> warnings) {
-        warned.addAll(warnings);
+    ExitCode followDeployment(long rolloutIndex, List<String> warnings) {
+        printedWarnings.addAll(warnings);
         return follow(rolloutIndex, false);
     }
 
-    ExitCode takenBack(long rolloutIndex) {
+    ExitCode followRollback(long rolloutIndex) {
         return follow(rolloutIndex, true);
     }
 
-    private ExitCode follow(long rolloutIndex, boolean back) {
+    private ExitCode follow(long rolloutIndex, boolean isRollback) {
         return invocation.flags().isSet("--detach")
                 ? ExitCode.OK
-                : DetachNotice.show(invocation.environment(), "mure stack ls", () -> {
+                : DetachNotice.follow(invocation.environment(), "mure stack ls", () -> {
                     StackView stack = watch(rolloutIndex);
-                    ExitCode exitCode = end(stack, back);
+                    ExitCode exitCode = reportOutcome(stack, isRollback);
                     invocation.out().flush();
-                    invocation.warn(unprinted(stack));
+                    invocation.warn(takeNewWarnings(stack));
                     return exitCode;
                 });
     }
 
     /** Prints each warning once, even with {@code --quiet}. */
     private void warn(StackView stack) {
-        List<String> news = unprinted(stack);
-        if (!news.isEmpty()) {
+        List<String> messages = takeNewWarnings(stack);
+        if (!messages.isEmpty()) {
             if (terminal) {
                 // Clear the progress; it is redrawn below the warnings.
                 screen.show(List.of());
             }
             invocation.out().flush();
-            invocation.warn(news);
+            invocation.warn(messages);
             invocation.err().flush();
         }
     }
 
-    private List<String> unprinted(StackView stack) {
-        return stack.getWarningsList().stream().filter(warned::add).toList();
+    private List<String> takeNewWarnings(StackView stack) {
+        return stack.getWarningsList().stream().filter(printedWarnings::add).toList();
     }
 
     private StackView watch(long rolloutIndex) {
         while (true) {
-            StackView stack = look();
+            StackView stack = poll();
             if (stack.getRolloutIndex() != rolloutIndex) {
                 throw new CommandException(ExitCode.FAILURE, "stack " + name + " was changed again meanwhile by "
                         + stack.getAuthor() + ": 'mure stack ls' shows what becomes of it");
@@ -102,7 +102,7 @@ final class StackFollower {
                 return stack;
             }
             warn(stack);
-            invocation.environment().time().pause(LOOK);
+            invocation.environment().time().sleep(POLL_INTERVAL);
         }
     }
 
@@ -110,9 +110,9 @@ final class StackFollower {
      * Fetches the stack, retrying while the managers are unreachable. A timeout is reported as lost contact, because
      * "nothing was changed" is no longer true.
      */
-    private StackView look() {
+    private StackView poll() {
         TimeSource time = invocation.environment().time();
-        long since = time.nanoTime();
+        long startNanos = time.nanoTime();
         while (true) {
             try {
                 return invocation.client()
@@ -123,40 +123,40 @@ final class StackFollower {
                 if (!e.exitCode().equals(ExitCode.UNREACHABLE)) {
                     throw e;
                 }
-                if (time.nanoTime() - since > TIMEOUT.toNanos()) {
+                if (time.nanoTime() - startNanos > UNREACHABLE_TIMEOUT.toNanos()) {
                     throw invocation.client().lostContact(String.valueOf(e.getMessage()));
                 }
-                time.pause(LOOK);
+                time.sleep(POLL_INTERVAL);
             }
         }
     }
 
-    private ExitCode end(StackView stack, boolean back) {
+    private ExitCode reportOutcome(StackView stack, boolean isRollback) {
         return switch (stack.getState()) {
-            case ROLLOUT_STATE_PAUSED -> report(stack,
+            case ROLLOUT_STATE_PAUSED -> reportFailure(stack,
                     "waits for " + stack.getMessage() + "; it goes on after 'mure rollout promote "
                             + stack.getMessage().split(":", 2)[0] + "', and back with 'mure stack rollback " + name
                             + "'",
                     ExitCode.PAUSED);
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> report(stack, "could not go back whole: " + stack.getMessage()
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> reportFailure(stack, "could not go back whole: " + stack.getMessage()
                     + "; 'mure stack rollback " + name + "' tries again", ExitCode.ROLLBACK_FAILED);
-            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> back
-                    ? done("taken back")
-                    : report(stack, "was taken back: " + stack.getMessage(), ExitCode.ROLLED_BACK);
-            default -> done("deployed");
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> isRollback
+                    ? reportSuccess("taken back")
+                    : reportFailure(stack, "was taken back: " + stack.getMessage(), ExitCode.ROLLED_BACK);
+            default -> reportSuccess("deployed");
         };
     }
 
-    private ExitCode done(String what) {
+    private ExitCode reportSuccess(String outcome) {
         if (!invocation.flags().isSet("--quiet")) {
-            invocation.out().append("Stack " + name + " is " + what + "\n");
+            invocation.out().append("Stack " + name + " is " + outcome + "\n");
         }
         return ExitCode.OK;
     }
 
-    private ExitCode report(StackView stack, String what, ExitCode exitCode) {
+    private ExitCode reportFailure(StackView stack, String outcome, ExitCode exitCode) {
         invocation.out().flush();
-        invocation.warn(List.of("stack " + name + " " + what.replace('\n', ' ')));
+        invocation.warn(List.of("stack " + name + " " + outcome.replace('\n', ' ')));
         FailureReport.of(stack.getFailedService(), stack.getFailure()).stream().skip(1)
                 .forEach(line -> invocation.err().append(line).append('\n'));
         return exitCode;
@@ -173,7 +173,7 @@ final class StackFollower {
         }
         for (StackServiceView service : stack.getServicesList()) {
             lines.add(service.getName() + ": " + " ".repeat(terminal ? width - service.getName().length() : 0)
-                    + StackText.of(service));
+                    + StackText.progress(service));
         }
         if (stack.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             lines.addFirst(StackText.state(stack));
@@ -183,13 +183,13 @@ final class StackFollower {
             return;
         }
         // A countdown alone is not a change worth printing.
-        List<String> news = lines.stream().map(line -> TIME.matcher(line).replaceAll("")).toList();
+        List<String> messages = lines.stream().map(line -> DURATION_PATTERN.matcher(line).replaceAll("")).toList();
         for (int i = 0; i < lines.size(); i++) {
-            if (!shown.contains(news.get(i))) {
+            if (!shownLines.contains(messages.get(i))) {
                 invocation.out().append(lines.get(i)).append('\n');
             }
         }
         invocation.out().flush();
-        shown = news;
+        shownLines = messages;
     }
 }

@@ -27,22 +27,22 @@ final class StackList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         ListStacksResponse response = invocation.client()
                 .call(ListStacksRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                         ListStacksResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         if (flags.isSet("--quiet") && flags.value("--format") == null) {
             response.getStacksList().forEach(stack -> invocation.out().append(stack.getName()).append('\n'));
             return ExitCode.OK;
         }
-        boolean eventful = false;
+        boolean showState = false;
         for (StackView stack : response.getStacksList()) {
-            eventful |= !StackText.state(stack).isEmpty();
+            showState |= !StackText.state(stack).isEmpty();
         }
         // The table has only Docker's columns unless a stack has a state to report.
         Listing listing = new Listing(List.of(new Listing.Column("Name", "NAME"),
-                new Listing.Column("Services", "SERVICES"), new Listing.Column("State", "STATE", eventful)));
+                new Listing.Column("Services", "SERVICES"), new Listing.Column("State", "STATE", showState)));
         for (StackView stack : response.getStacksList()) {
             listing.add(stack.getName(), Integer.toString(stack.getServicesCount()), StackText.state(stack));
         }

@@ -25,20 +25,20 @@ final class StackRemove implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         ExitCode exitCode = ExitCode.OK;
-        for (String stack : invocation.flags().someArguments("STACK")) {
+        for (String stack : invocation.flags().requireArguments("STACK")) {
             try {
                 RemoveStackResponse removed = invocation.client()
-                        .call(RemoveStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack)
+                        .call(RemoveStackRequest.newBuilder().setRequest(invocation.newRequestId(0)).setStack(stack)
                                 .build(), RemoveStackResponse.getDefaultInstance());
                 for (StackChange change : removed.getChangesList()) {
-                    invocation.out().append(StackText.doing(change))
+                    invocation.out().append(StackText.describeAction(change))
                             .append(change.getEffect() == StackChange.Effect.LEFT ? ": others use it\n" : "\n");
                 }
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }
-                ExitCode _ = StackText.nothingIn(stack, invocation);
+                ExitCode _ = StackText.reportEmpty(stack, invocation);
                 exitCode = ExitCode.FAILURE;
             }
         }

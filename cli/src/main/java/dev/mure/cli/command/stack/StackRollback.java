@@ -22,9 +22,9 @@ final class StackRollback implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         String stack = invocation.flags().onlyArgument("STACK");
-        RollBackStackResponse begun = invocation.client()
-                .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequest(0)).setStack(stack).build(),
+        RollBackStackResponse response = invocation.client()
+                .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequestId(0)).setStack(stack).build(),
                         RollBackStackResponse.getDefaultInstance());
-        return new StackFollower(invocation, stack).takenBack(begun.getRolloutIndex());
+        return new StackFollower(invocation, stack).followRollback(response.getRolloutIndex());
     }
 }

@@ -29,15 +29,15 @@ final class StackServices implements Command {
         String stack = flags.onlyArgument("STACK");
         FilterFlag filters = new FilterFlag(flags, "id", "label", "name");
         ListServicesResponse response = invocation.client().call(ListServicesRequest.newBuilder()
-                .addAllIds(filters.of("id"))
-                .addAllNames(filters.of("name"))
-                .addAllLabels(filters.of("label"))
+                .addAllIds(filters.valuesOf("id"))
+                .addAllNames(filters.valuesOf("name"))
+                .addAllLabels(filters.valuesOf("label"))
                 .addLabels(StackLabel.KEY + '=' + stack)
                 .setConsistency(StaleReads.consistency(flags))
                 .build(), ListServicesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         if (response.getServicesCount() == 0) {
-            return StackText.nothingIn(stack, invocation);
+            return StackText.reportEmpty(stack, invocation);
         }
         return ServiceListing.print(new ArrayList<>(response.getServicesList()), invocation);
     }

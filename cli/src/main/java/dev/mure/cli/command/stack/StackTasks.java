@@ -37,7 +37,7 @@ final class StackTasks implements Command {
             throw new CommandException(ExitCode.FAILURE, "nothing found in stack: " + stack);
         }
         ListTasksResponse response = invocation.client().call(tasks.build(), ListTasksResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         TaskList.print(new ArrayList<>(response.getTasksList()), invocation);
         return ExitCode.OK;
     }

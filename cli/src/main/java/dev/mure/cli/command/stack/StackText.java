@@ -16,19 +16,19 @@ final class StackText {
 
     /** Returns the stack's rollout state; empty if there is nothing to report. */
     static String state(StackView stack) {
-        String why = ": " + stack.getMessage().replace('\n', ' ');
+        String reason = ": " + stack.getMessage().replace('\n', ' ');
         return switch (stack.getState()) {
             case ROLLOUT_STATE_UPDATING -> "updating";
-            case ROLLOUT_STATE_PAUSED -> "paused" + why;
-            case ROLLOUT_STATE_ROLLBACK_STARTED -> "going back" + why;
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "could not go back whole" + why;
-            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "taken back" + why;
+            case ROLLOUT_STATE_PAUSED -> "paused" + reason;
+            case ROLLOUT_STATE_ROLLBACK_STARTED -> "going back" + reason;
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "could not go back whole" + reason;
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "taken back" + reason;
             case ROLLOUT_STATE_COMPLETED, ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> "";
         };
     }
 
     /** Returns the progress line of a service during a deployment or rollback. */
-    static String of(StackServiceView service) {
+    static String progress(StackServiceView service) {
         String message = service.getMessage().replace('\n', ' ');
         String tasks =
                 service.getDesiredTasks() == 0 ? "" : service.getGoodTasks() + "/" + service.getDesiredTasks() + "  ";
@@ -41,13 +41,13 @@ final class StackText {
     }
 
     /** Reports an empty stack with Docker's message. As in Docker, this is not a failure. */
-    static ExitCode nothingIn(String stack, Invocation invocation) {
+    static ExitCode reportEmpty(String stack, Invocation invocation) {
         invocation.err().append("Nothing found in stack: ").append(stack).append('\n');
         return ExitCode.OK;
     }
 
     /** Describes a change in progress, with Docker's wording. */
-    static String doing(StackChange change) {
+    static String describeAction(StackChange change) {
         return switch (change.getEffect()) {
             case CREATED -> "Creating ";
             case CHANGED -> "Updating ";
@@ -59,15 +59,15 @@ final class StackText {
     /**
      * Returns the remark that follows the name of a service that the active part of the compose files does not define.
      */
-    static String remark(StackChange change, String ifInNoFile) {
+    static String remark(StackChange change, String orphanRemark) {
         if (!change.getReason().isEmpty()) {
             return " (" + change.getReason() + ")";
         }
-        return change.getEffect() == StackChange.Effect.LEFT ? ifInNoFile : "";
+        return change.getEffect() == StackChange.Effect.LEFT ? orphanRemark : "";
     }
 
     /** Describes a planned change, followed by the differences that cause it. */
-    static List<String> planned(StackChange change) {
+    static List<String> describePlan(StackChange change) {
         String effect = switch (change.getEffect()) {
             case CREATED -> "new";
             case CHANGED -> "changed";
@@ -81,7 +81,7 @@ final class StackText {
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
         if (change.hasShutdownDelay()) {
             lines.add("             shutdown delay: old tasks keep serving for "
-                    + GoDuration.print(DockerText.of(change.getShutdownDelay())) + " while another is ready");
+                    + GoDuration.format(DockerText.of(change.getShutdownDelay())) + " while another is ready");
         }
         return lines;
     }

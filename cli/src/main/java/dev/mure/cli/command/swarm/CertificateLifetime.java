@@ -11,7 +11,7 @@ final class CertificateLifetime {
 
     static void set(Invocation invocation) {
         invocation.client().call(SetCertificateLifetimeRequest.newBuilder()
-                .setRequest(invocation.newRequest(0))
+                .setRequest(invocation.newRequestId(0))
                 .setLifetime(DockerText.of(invocation.flags().duration("--cert-expiry")))
                 .build(), SetCertificateLifetimeResponse.getDefaultInstance());
     }

@@ -28,7 +28,7 @@ import java.util.Optional;
 final class CertificateRenewal {
 
     /** Tolerance for comparing expiry times, which may be rounded differently in two copies of one certificate. */
-    private static final Duration ROUNDING = Duration.ofSeconds(1);
+    private static final Duration EXPIRY_TOLERANCE = Duration.ofSeconds(1);
 
     private CertificateRenewal() {}
 
@@ -40,26 +40,26 @@ final class CertificateRenewal {
     static ExitCode run(Invocation invocation, Path path) {
         Optional<DockerCertDirectory> docker = Optional.of(path).filter(Files::isDirectory).map(DockerCertDirectory::new);
         try {
-            ClientCredentials own = docker.isPresent() ? docker.get().read() : ClientCredentials.read(path);
-            X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, own.certificate()).getFirst());
+            ClientCredentials credentials = docker.isPresent() ? docker.get().read() : ClientCredentials.read(path);
+            X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, credentials.certificate()).getFirst());
             Path file = docker.map(DockerCertDirectory::certificate).orElse(path).toRealPath();
             if (!Files.isWritable(DurableFile.directoryOf(file))) {
                 throw new IOException("this user may not write in " + DurableFile.directoryOf(file));
             }
-            byte[] renewed = invocation.clientShowing(own, path.toString())
+            byte[] renewed = invocation.clientWithCredentials(credentials, path.toString())
                     .call(RenewClientCertificateRequest.newBuilder()
                             .setPublicKey(ByteString.copyFrom(old.getPublicKey().getEncoded()))
                             .build(), RenewClientCertificateResponse.getDefaultInstance())
                     .getCertificate().toByteArray();
-            Instant end = parse(renewed).getNotAfter().toInstant();
-            boolean longer = end.isAfter(old.getNotAfter().toInstant().plus(ROUNDING));
-            if (longer) {
+            Instant expiry = parse(renewed).getNotAfter().toInstant();
+            boolean extended = expiry.isAfter(old.getNotAfter().toInstant().plus(EXPIRY_TOLERANCE));
+            if (extended) {
                 DurableFile.replaceContent(file,
-                        Pem.block(Pem.CERTIFICATE, renewed) + (docker.isPresent() ? "" : own.authority() + own.key()));
+                        Pem.block(Pem.CERTIFICATE, renewed) + (docker.isPresent() ? "" : credentials.ca() + credentials.key()));
             }
             if (!invocation.flags().isSet("--quiet")) {
-                invocation.out().append(path + (longer ? " was renewed" : " needs no renewal yet")
-                        + ": it is good until " + end + '\n');
+                invocation.out().append(path + (extended ? " was renewed" : " needs no renewal yet")
+                        + ": it is good until " + expiry + '\n');
             }
             return ExitCode.OK;
         } catch (IOException e) {

@@ -18,11 +18,11 @@ import java.util.List;
 /** A directory that holds a client certificate as the three files that the Docker CLI expects. */
 record DockerCertDirectory(Path path) {
 
-    private static final String AUTHORITY = "ca.pem";
-    private static final String CERTIFICATE = "cert.pem";
-    private static final String KEY = "key.pem";
+    private static final String CA_FILE = "ca.pem";
+    private static final String CERT_FILE = "cert.pem";
+    private static final String KEY_FILE = "key.pem";
 
-    static DockerCertDirectory named(String text) {
+    static DockerCertDirectory of(String text) {
         return new DockerCertDirectory(Path.of(text).toAbsolutePath().normalize());
     }
 
@@ -36,7 +36,7 @@ record DockerCertDirectory(Path path) {
                 Files.createDirectories(path,
                         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             }
-            for (String name : List.of(AUTHORITY, CERTIFICATE, KEY)) {
+            for (String name : List.of(CA_FILE, CERT_FILE, KEY_FILE)) {
                 if (Files.exists(path.resolve(name))) {
                     throw new FileAlreadyExistsException(name);
                 }
@@ -49,27 +49,27 @@ record DockerCertDirectory(Path path) {
         }
     }
 
-    void write(IssueClientCertificateResponse answer, String privateKey) throws IOException {
-        PrivateFile.create(path.resolve(AUTHORITY),
-                Pem.block(Pem.CERTIFICATE, answer.getRootCertificate().toByteArray()));
-        PrivateFile.create(path.resolve(CERTIFICATE),
-                Pem.block(Pem.CERTIFICATE, answer.getCertificate().toByteArray()));
-        PrivateFile.create(path.resolve(KEY), privateKey);
+    void write(IssueClientCertificateResponse response, String privateKey) throws IOException {
+        PrivateFile.create(path.resolve(CA_FILE),
+                Pem.block(Pem.CERTIFICATE, response.getRootCertificate().toByteArray()));
+        PrivateFile.create(path.resolve(CERT_FILE),
+                Pem.block(Pem.CERTIFICATE, response.getCertificate().toByteArray()));
+        PrivateFile.create(path.resolve(KEY_FILE), privateKey);
     }
 
     Path certificate() {
-        return path.resolve(CERTIFICATE);
+        return path.resolve(CERT_FILE);
     }
 
     ClientCredentials read() throws IOException {
-        return ClientCredentials.of(TextFile.read(path.resolve(AUTHORITY)), TextFile.read(certificate()),
-                TextFile.read(path.resolve(KEY)));
+        return ClientCredentials.of(TextFile.read(path.resolve(CA_FILE)), TextFile.read(certificate()),
+                TextFile.read(path.resolve(KEY_FILE)));
     }
 
     /** Returns the commands for using the certificate, on this host or on one that the directory is copied to. */
     String nextSteps(String manager) {
-        String endpoint = "host=tcp://" + manager + ',' + field("ca", AUTHORITY) + ',' + field("cert", CERTIFICATE)
-                + ',' + field("key", KEY);
+        String endpoint = "host=tcp://" + manager + ',' + csvField("ca", CA_FILE) + ',' + csvField("cert", CERT_FILE)
+                + ',' + csvField("key", KEY_FILE);
         return """
                 The certificate is in %s. To use it in this shell:
 
@@ -79,11 +79,11 @@ record DockerCertDirectory(Path path) {
 
                     docker context create mure --docker %s
                     docker context use mure
-                """.formatted(path, manager, ShellQuoting.quoted(path.toString()), ShellQuoting.quoted(endpoint));
+                """.formatted(path, manager, ShellQuoting.quote(path.toString()), ShellQuoting.quote(endpoint));
     }
 
     /** Formats one field of the endpoint, which Docker parses as a CSV line. */
-    private String field(String key, String file) {
+    private String csvField(String key, String file) {
         String text = key + '=' + path.resolve(file);
         return text.indexOf(',') < 0 && text.indexOf('"') < 0 ? text : '"' + text.replace("\"", "\"\"") + '"';
     }

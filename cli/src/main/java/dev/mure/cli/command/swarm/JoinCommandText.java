@@ -8,17 +8,17 @@ final class JoinCommandText {
     private JoinCommandText() {}
 
     /** Returns the command for hosts that have the package installed. */
-    static String byService(GetJoinTokenResponse answer) {
-        return "mure swarm join --token " + answer.getToken() + ' ' + address(answer);
+    static String forPackage(GetJoinTokenResponse response) {
+        return "mure swarm join --token " + response.getToken() + ' ' + address(response);
     }
 
     /** Returns the command for any host, which is then a node for as long as the process runs. */
-    static String byProcess(GetJoinTokenResponse answer, String role) {
-        return (role.equals("worker") ? "mure agent --runtime docker" : "mure manager") + " --join " + address(answer)
-                + " --token " + answer.getToken();
+    static String forProcess(GetJoinTokenResponse response, String role) {
+        return (role.equals("worker") ? "mure agent --runtime docker" : "mure manager") + " --join " + address(response)
+                + " --token " + response.getToken();
     }
 
-    private static String address(GetJoinTokenResponse answer) {
-        return answer.getManagerAddressesCount() > 0 ? answer.getManagerAddresses(0) : "HOST:PORT";
+    private static String address(GetJoinTokenResponse response) {
+        return response.getManagerAddressesCount() > 0 ? response.getManagerAddresses(0) : "HOST:PORT";
     }
 }

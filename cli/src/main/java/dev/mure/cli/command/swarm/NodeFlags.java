@@ -10,7 +10,7 @@ final class NodeFlags {
 
     private NodeFlags() {}
 
-    static FlagSpecs add(FlagSpecs specs) {
+    static FlagSpecs declare(FlagSpecs specs) {
         return specs
                 .value("--advertise-addr", "HOST",
                         "Host name or address at which the others reach this machine. Default: its one"
@@ -20,36 +20,36 @@ final class NodeFlags {
                         "What runs the tasks: a Docker Engine, or plain processes without isolation. Default: docker.");
     }
 
-    static List<String> manager(Flags flags) {
+    static List<String> managerOptions(Flags flags) {
         List<String> options = new ArrayList<>();
         String advertise = flags.value("--advertise-addr");
         if (advertise != null) {
-            options.addAll(List.of("--advertise", word("--advertise-addr", advertise)));
+            options.addAll(List.of("--advertise", requireSafeValue("--advertise-addr", advertise)));
         }
-        options.addAll(name(flags));
+        options.addAll(nameOptions(flags));
         return options;
     }
 
-    static List<String> agent(Flags flags) {
+    static List<String> agentOptions(Flags flags) {
         String runtime = flags.value("--runtime");
         if (runtime != null && !runtime.equals("docker") && !runtime.equals("process")) {
             throw Flags.invalid("--runtime", runtime, "docker or process");
         }
         List<String> options = new ArrayList<>(List.of("--runtime", runtime == null ? "docker" : runtime));
-        options.addAll(name(flags));
+        options.addAll(nameOptions(flags));
         return options;
     }
 
-    private static List<String> name(Flags flags) {
+    private static List<String> nameOptions(Flags flags) {
         String name = flags.value("--name");
-        return name == null ? List.of() : List.of("--name", word("--name", name));
+        return name == null ? List.of() : List.of("--name", requireSafeValue("--name", name));
     }
 
     /**
      * Validates a value that is written to an environment file, where spaces, quotes and similar characters are
      * special.
      */
-    private static String word(String flag, String value) {
+    private static String requireSafeValue(String flag, String value) {
         if (!value.matches("[A-Za-z0-9._:\\[\\]-]+")) {
             throw Flags.invalid(flag, value, "letters, digits and ._-:");
         }

@@ -18,13 +18,13 @@ import java.util.List;
  */
 final class NodeServices {
 
-    static final String MANAGER = "mure-manager.service";
-    static final String AGENT = "mure-agent.service";
+    static final String MANAGER_UNIT = "mure-manager.service";
+    static final String AGENT_UNIT = "mure-agent.service";
     /** Socket unit that starts the agent on the first connection. */
-    private static final String AGENT_SOCKET = "mure-agent.socket";
+    private static final String AGENT_SOCKET_UNIT = "mure-agent.socket";
 
     /** Runs external commands. */
-    interface Programs {
+    interface ProcessRunner {
 
         /** The exit code and output of a command. */
         record Result(int exitCode, String output) {}
@@ -33,46 +33,46 @@ final class NodeServices {
         Result run(String... command) throws IOException, InterruptedException;
     }
 
-    private static final String UNIT = "usr/lib/systemd/system/" + MANAGER;
-    private static final String DATA = "var/lib/mure";
-    private static final String SETTINGS = "etc/mure";
+    private static final String UNIT_FILE = "usr/lib/systemd/system/" + MANAGER_UNIT;
+    private static final String DATA_DIR = "var/lib/mure";
+    private static final String SETTINGS_DIR = "etc/mure";
     /**
      * Directory in memory that is deleted after the first start, because a token and {@code --init} are not needed
      * later.
      */
-    private static final String FIRST = "run/mure-first";
+    private static final String FIRST_START_DIR = "run/mure-first";
 
-    private static final Duration TASKS_END = Duration.ofMinutes(1);
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration AGENT_EXIT_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final Path root;
-    private final Programs programs;
+    private final ProcessRunner runner;
 
     /**
      * Creates the controller.
      *
      * @param root the root of the file system in which the services are installed
      */
-    NodeServices(Path root, Programs programs) {
+    NodeServices(Path root, ProcessRunner runner) {
         this.root = root;
-        this.programs = programs;
+        this.runner = runner;
     }
 
-    static NodeServices ofThisMachine() {
+    static NodeServices ofThisHost() {
         return new NodeServices(Path.of("/"), command -> {
             Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
             process.getOutputStream().close();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return new Programs.Result(process.waitFor(), output);
+            return new ProcessRunner.Result(process.waitFor(), output);
         });
     }
 
     boolean areInstalled() {
-        return Files.exists(root.resolve(UNIT));
+        return Files.exists(root.resolve(UNIT_FILE));
     }
 
     /** Fails with a one-line message, before anything is changed, if this host cannot become a new node. */
-    void requireFresh() {
+    void requireUnjoined() {
         if (!areInstalled()) {
             throw failure(
                     "the services of Mure are not installed here: install its package, or start 'mure manager' and 'mure"
@@ -81,7 +81,7 @@ final class NodeServices {
         if (!Files.isWritable(root.resolve("etc"))) {
             throw failure("only root can make this machine a node: run it with sudo");
         }
-        if (Files.exists(root.resolve(DATA).resolve("certificates/node.pem"))) {
+        if (Files.exists(root.resolve(DATA_DIR).resolve("certificates/node.pem"))) {
             throw failure(
                     "This node is already part of a swarm. Use 'mure swarm leave' to leave this swarm and join another"
                             + " one.");
@@ -95,29 +95,29 @@ final class NodeServices {
      * @param firstStartOptions the additional options for its first start
      * @param token the join token for the first start; empty if none is needed
      */
-    void start(List<String> manager, List<String> first, String token, List<String> agent) {
+    void start(List<String> managerOptions, List<String> firstStartOptions, String token, List<String> agentOptions) {
         try {
-            settings("manager", "MURE_MANAGER_ARGS", manager);
-            settings("agent", "MURE_AGENT_ARGS", agent);
-            Path once = root.resolve(FIRST);
-            Files.createDirectories(once,
+            writeSettings("manager", "MURE_MANAGER_ARGS", managerOptions);
+            writeSettings("agent", "MURE_AGENT_ARGS", agentOptions);
+            Path firstStartDir = root.resolve(FIRST_START_DIR);
+            Files.createDirectories(firstStartDir,
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-xr-x")));
             try {
-                String more = "";
+                String tokenOption = "";
                 if (!token.isEmpty()) {
-                    Path file = once.resolve("token");
+                    Path file = firstStartDir.resolve("token");
                     PrivateFile.write(file, token + "\n");
-                    require(programs.run("chown", "mure", file.toString()), "the join token can't be handed over");
-                    more = " --token-file /" + FIRST + "/token";
+                    requireSuccess(runner.run("chown", "mure", file.toString()), "the join token can't be handed over");
+                    tokenOption = " --token-file /" + FIRST_START_DIR + "/token";
                 }
-                PrivateFile.write(once.resolve("manager.env"),
-                        "MURE_FIRST_ARGS=" + String.join(" ", first) + more + "\n");
-                enable(MANAGER);
-                enable(AGENT);
+                PrivateFile.write(firstStartDir.resolve("manager.env"),
+                        "MURE_FIRST_ARGS=" + String.join(" ", firstStartOptions) + tokenOption + "\n");
+                enable(MANAGER_UNIT);
+                enable(AGENT_UNIT);
             } finally {
-                Files.deleteIfExists(once.resolve("token"));
-                Files.deleteIfExists(once.resolve("manager.env"));
-                Files.deleteIfExists(once);
+                Files.deleteIfExists(firstStartDir.resolve("token"));
+                Files.deleteIfExists(firstStartDir.resolve("manager.env"));
+                Files.deleteIfExists(firstStartDir);
             }
         } catch (IOException e) {
             throw failure("this machine can't be made a node: " + PrivateFile.reason(e));
@@ -129,13 +129,13 @@ final class NodeServices {
     }
 
     /** True if this host's manager is serving its socket; otherwise the node is a worker. */
-    boolean manages() {
+    boolean isManager() {
         return Files.exists(root.resolve("run/mure/mure.sock"));
     }
 
     /** True if {@code mure swarm init} or {@code join} started the services on this host. */
-    boolean makeANode() {
-        return Files.exists(root.resolve(SETTINGS).resolve("agent.env"));
+    boolean areConfigured() {
+        return Files.exists(root.resolve(SETTINGS_DIR).resolve("agent.env"));
     }
 
     /**
@@ -144,58 +144,58 @@ final class NodeServices {
      */
     void stop() {
         try {
-            Deadline deadline = Deadline.in(TASKS_END);
-            while (programs.run("systemctl", "is-active", "--quiet", AGENT).exitCode() == 0
-                    && !deadline.isOver()) {
-                Thread.sleep(LOOK);
+            Deadline deadline = Deadline.after(AGENT_EXIT_TIMEOUT);
+            while (runner.run("systemctl", "is-active", "--quiet", AGENT_UNIT).exitCode() == 0
+                    && !deadline.isExpired()) {
+                Thread.sleep(POLL_INTERVAL);
             }
-            programs.run("systemctl", "disable", "--now", AGENT_SOCKET, AGENT, MANAGER);
-            forgetSettings();
+            runner.run("systemctl", "disable", "--now", AGENT_SOCKET_UNIT, AGENT_UNIT, MANAGER_UNIT);
+            deleteSettings();
         } catch (IOException e) {
             throw failure(
-                    "the node left, but its services are still enabled: run 'systemctl disable --now " + AGENT + " "
-                            + MANAGER + "'");
+                    "the node left, but its services are still enabled: run 'systemctl disable --now " + AGENT_UNIT + " "
+                            + MANAGER_UNIT + "'");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void settings(String name, String variable, List<String> options) throws IOException {
-        Files.createDirectories(root.resolve(SETTINGS));
-        Files.writeString(root.resolve(SETTINGS).resolve(name + ".env"),
+    private void writeSettings(String name, String variable, List<String> options) throws IOException {
+        Files.createDirectories(root.resolve(SETTINGS_DIR));
+        Files.writeString(root.resolve(SETTINGS_DIR).resolve(name + ".env"),
                 variable + "=" + String.join(" ", options) + "\n");
     }
 
-    private void forgetSettings() throws IOException {
+    private void deleteSettings() throws IOException {
         for (String name : List.of("manager.env", "agent.env")) {
-            Files.deleteIfExists(root.resolve(SETTINGS).resolve(name));
+            Files.deleteIfExists(root.resolve(SETTINGS_DIR).resolve(name));
         }
     }
 
     private void enable(String unit) throws IOException, InterruptedException {
-        Programs.Result started = programs.run("systemctl", "enable", "--now", unit);
+        ProcessRunner.Result started = runner.run("systemctl", "enable", "--now", unit);
         if (started.exitCode() != 0) {
-            String why = reason(unit, started.output());
-            programs.run("systemctl", "disable", "--now", AGENT_SOCKET, AGENT, MANAGER);
-            forgetSettings();
-            throw failure(why);
+            String reason = failureReason(unit, started.output());
+            runner.run("systemctl", "disable", "--now", AGENT_SOCKET_UNIT, AGENT_UNIT, MANAGER_UNIT);
+            deleteSettings();
+            throw failure(reason);
         }
     }
 
     /** Returns the service's own last error message, or else systemd's. */
-    private String reason(String unit, String said) throws IOException, InterruptedException {
-        return programs.run("journalctl", "--unit", unit, "--lines", "50", "--output", "cat", "--no-pager")
+    private String failureReason(String unit, String systemctlOutput) throws IOException, InterruptedException {
+        return runner.run("journalctl", "--unit", unit, "--lines", "50", "--output", "cat", "--no-pager")
                 .output()
                 .lines()
                 .filter(line -> line.startsWith("mure "))
                 .reduce((_, last) -> last)
                 .map(line -> line.substring(line.indexOf(": ") + 2))
-                .orElseGet(() -> said.strip().replaceAll("(?m)^Created symlink.*\\R", "").replace('\n', ' '));
+                .orElseGet(() -> systemctlOutput.strip().replaceAll("(?m)^Created symlink.*\\R", "").replace('\n', ' '));
     }
 
-    private static void require(Programs.Result result, String otherwise) {
+    private static void requireSuccess(ProcessRunner.Result result, String problem) {
         if (result.exitCode() != 0) {
-            throw failure(otherwise + ": " + result.output().strip());
+            throw failure(problem + ": " + result.output().strip());
         }
     }
 

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /** Shows the progress of a root rotation until it completes. */
 final class RootRotationFollower {
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final Invocation invocation;
     private final List<String> printed = new ArrayList<>();
@@ -33,18 +33,18 @@ final class RootRotationFollower {
      *     invalid with the old root
      */
     Optional<RootView> follow() {
-        return DetachNotice.show(invocation.environment(), "mure swarm status", this::watch);
+        return DetachNotice.follow(invocation.environment(), "mure swarm status", this::watch);
     }
 
     private Optional<RootView> watch() {
         CliEnvironment environment = invocation.environment();
-        Consumer<RootView> display = display(environment);
+        Consumer<RootView> display = createDisplay(environment);
         try {
-            RootView root = look();
+            RootView root = fetchRoot();
             display.accept(root);
             while (root.getReplacing()) {
-                environment.time().pause(LOOK);
-                root = look();
+                environment.time().sleep(POLL_INTERVAL);
+                root = fetchRoot();
                 display.accept(root);
             }
             return Optional.of(root);
@@ -58,17 +58,17 @@ final class RootRotationFollower {
         }
     }
 
-    private RootView look() {
+    private RootView fetchRoot() {
         return invocation.client().call(GetRootRequest.getDefaultInstance(), GetRootResponse.getDefaultInstance())
                 .getRoot();
     }
 
-    private Consumer<RootView> display(CliEnvironment environment) {
+    private Consumer<RootView> createDisplay(CliEnvironment environment) {
         if (invocation.flags().isSet("--quiet")) {
             return _ -> {};
         }
         if (!environment.screen().isTerminal()) {
-            return this::printNews;
+            return this::printNewLines;
         }
         int columns = environment.screen().columns();
         RedrawnLines lines = new RedrawnLines(environment.out(), columns);
@@ -76,7 +76,7 @@ final class RootRotationFollower {
     }
 
     /** Prints each distinct line once, for files and pipes. */
-    private void printNews(RootView root) {
+    private void printNewLines(RootView root) {
         for (String line : RootRotationText.progress(root, 0)) {
             if (!printed.contains(line)) {
                 printed.add(line);

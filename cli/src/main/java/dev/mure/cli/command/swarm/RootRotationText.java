@@ -14,8 +14,8 @@ import java.util.List;
 
 /** Formats the progress of a root rotation, with Docker's wording where it exists. */
 final class RootRotationText {
-    private static final int BAR = 50;
-    private static final int MOST_NAMES = 5;
+    private static final int BAR_WIDTH = 50;
+    private static final int MAX_NAMES = 5;
 
     private RootRotationText() {}
 
@@ -31,7 +31,7 @@ final class RootRotationText {
         lines.add("  rotated CA certificates:   " + bar(root.getReplacing() ? 0 : root.getNodesDone(),
                 root.getNodes(), columns));
         if (root.getAwaitedCount() > 0) {
-            lines.add("waiting for " + awaited(root));
+            lines.add("waiting for " + awaitedNodes(root));
         }
         return lines;
     }
@@ -40,37 +40,37 @@ final class RootRotationText {
     static String summary(RootView root) {
         return "a new root takes the place of the old one: " + root.getNodesDone() + " of " + root.getNodes()
                 + " nodes have certificates of it"
-                + (root.getAwaitedCount() == 0 ? "" : ", waiting for " + awaited(root));
+                + (root.getAwaitedCount() == 0 ? "" : ", waiting for " + awaitedNodes(root));
     }
 
-    private static String awaited(RootView root) {
+    private static String awaitedNodes(RootView root) {
         StringBuilder text = new StringBuilder();
-        boolean down = false;
-        for (AwaitedNode node : root.getAwaitedList().subList(0, Math.min(MOST_NAMES, root.getAwaitedCount()))) {
-            boolean gone = node.getState() == NodeState.NODE_STATE_DOWN;
-            down |= gone;
-            text.append(text.isEmpty() ? "" : ", ").append(node.getName()).append(gone ? " (down)" : "");
+        boolean anyDown = false;
+        for (AwaitedNode node : root.getAwaitedList().subList(0, Math.min(MAX_NAMES, root.getAwaitedCount()))) {
+            boolean isDown = node.getState() == NodeState.NODE_STATE_DOWN;
+            anyDown |= isDown;
+            text.append(text.isEmpty() ? "" : ", ").append(node.getName()).append(isDown ? " (down)" : "");
         }
-        int others = root.getNodes() - root.getNodesDone() - Math.min(MOST_NAMES, root.getAwaitedCount());
+        int others = root.getNodes() - root.getNodesDone() - Math.min(MAX_NAMES, root.getAwaitedCount());
         if (others > 0) {
             text.append(" and ").append(others).append(" more");
         }
-        if (down) {
+        if (anyDown) {
             text.append("; for those that are down ")
                     .append(GoDuration
-                            .print(Duration.ofMinutes(DockerText.of(root.getAbsentGraceLeft()).toMinutes() + 1)))
+                            .format(Duration.ofMinutes(DockerText.of(root.getAbsentGraceLeft()).toMinutes() + 1)))
                     .append(" at most");
         }
         return text.toString();
     }
 
-    private static String bar(int done, int all, int columns) {
-        String count = done + "/" + all + " nodes";
-        if (columns <= BAR + "  rotated TLS certificates:  [>] ".length() + count.length()) {
+    private static String bar(int done, int total, int columns) {
+        String count = done + "/" + total + " nodes";
+        if (columns <= BAR_WIDTH + "  rotated TLS certificates:  [>] ".length() + count.length()) {
             return count;
         }
-        int length = all == 0 ? BAR : BAR * done / all;
-        return "[" + "=".repeat(length) + ">" + " ".repeat(BAR - length) + "] " + count;
+        int length = total == 0 ? BAR_WIDTH : BAR_WIDTH * done / total;
+        return "[" + "=".repeat(length) + ">" + " ".repeat(BAR_WIDTH - length) + "] " + count;
     }
 
     private static String digest(RootView root) {

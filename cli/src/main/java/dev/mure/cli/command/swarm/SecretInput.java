@@ -17,7 +17,7 @@ final class SecretInput {
     private SecretInput() {}
 
     /** Reads from the terminal if there is one, otherwise the first line of standard input; empty at end of input. */
-    static String ask(String prompt, InputStream in) {
+    static String read(String prompt, InputStream in) {
         Optional<Console> terminal =
                 Optional.ofNullable(System.console()).filter(console -> in.equals(System.in) && console.isTerminal());
         if (terminal.isPresent()) {

@@ -13,7 +13,7 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.Deadline;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
@@ -32,10 +32,10 @@ import picocli.CommandLine.Model.CommandSpec;
  */
 final class SwarmBackup implements Command {
     /** Time after which no new attempt starts. An attempt in progress may continue for as long as it receives data. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     /** A stream that is idle for longer is considered broken. */
-    private static final Duration SILENCE = Duration.ofSeconds(15);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
     private final PassphrasePrompt prompt;
     private final SecureRandom random;
@@ -81,7 +81,7 @@ final class SwarmBackup implements Command {
         try {
             file = Path.of(argument);
         } catch (InvalidPathException e) {
-            throw new UsageErrors("FILE can't be \"" + argument + "\"");
+            throw new CliUsageException("FILE can't be \"" + argument + "\"");
         }
         if (file.getFileName() == null || Files.isDirectory(file)) {
             throw new CommandException(ExitCode.FAILURE, file + " is a directory: name a file");
@@ -93,16 +93,16 @@ final class SwarmBackup implements Command {
     }
 
     private Optional<Passphrase> passphrase(Flags flags) {
-        String named = flags.value("--passphrase-file");
-        boolean ask = flags.isSet("--passphrase");
-        if (named != null && ask) {
-            throw new UsageErrors("--passphrase asks for what --passphrase-file names: give one of them");
+        String passphraseFile = flags.value("--passphrase-file");
+        boolean interactive = flags.isSet("--passphrase");
+        if (passphraseFile != null && interactive) {
+            throw new CliUsageException("--passphrase asks for what --passphrase-file names: give one of them");
         }
         try {
-            if (named != null) {
-                return Optional.of(Passphrase.ofFile(Path.of(named)));
+            if (passphraseFile != null) {
+                return Optional.of(Passphrase.ofFile(Path.of(passphraseFile)));
             }
-            return ask ? Optional.of(Passphrase.chosen(prompt)) : Optional.empty();
+            return interactive ? Optional.of(Passphrase.promptForNew(prompt)) : Optional.empty();
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE, String.valueOf(e.getMessage()));
         }
@@ -110,19 +110,19 @@ final class SwarmBackup implements Command {
 
     private BackupHeader save(Invocation invocation, Path file, Optional<Passphrase> passphrase) {
         TimeSource time = invocation.environment().time();
-        Deadline end = Deadline.in(TIMEOUT, time::nanoTime);
-        for (int tries = 0;; tries++) {
-            try (MessageStream<BackUpClusterResponse> stream = invocation.client().streams().backUpCluster(tries)) {
+        Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
+        for (int attempt = 0;; attempt++) {
+            try (MessageStream<BackUpClusterResponse> stream = invocation.client().streams().backUpCluster(attempt)) {
                 return save(stream, invocation.environment().interrupts(), file, passphrase);
             } catch (IOException e) {
-                if (e.getCause() instanceof ControlException lost && lost.inVain()) {
-                    throw lost;
+                if (e.getCause() instanceof ControlException rejection && rejection.inVain()) {
+                    throw rejection;
                 }
-                if (end.isOver()) {
+                if (deadline.isExpired()) {
                     throw new CommandException(ExitCode.UNREACHABLE, "no manager at " + invocation.client().addresses()
-                            + " gave the whole state within " + TIMEOUT.toSeconds() + " seconds: " + e.getMessage());
+                            + " gave the whole state within " + RETRY_TIMEOUT.toSeconds() + " seconds: " + e.getMessage());
                 }
-                time.pause(PAUSE);
+                time.sleep(RETRY_DELAY);
             }
         }
     }
@@ -135,37 +135,37 @@ final class SwarmBackup implements Command {
      */
     private BackupHeader save(MessageStream<BackUpClusterResponse> stream, InterruptHooks interrupts, Path file,
             Optional<Passphrase> passphrase) throws IOException {
-        BackUpClusterResponse first = stream.next(SILENCE);
+        BackUpClusterResponse first = stream.next(IDLE_TIMEOUT);
         if (first == null || !first.hasHeader()) {
             throw new IOException("the stream does not begin with a header");
         }
         BackupWriter writer =
-                Local.write(file, () -> BackupWriter.begin(file, first.getHeader(), passphrase, random));
-        try (InterruptHooks.Registration _ = interrupts.before(() -> Local.close(writer))) {
-            for (BackUpClusterResponse part = stream.next(SILENCE); part != null; part = stream.next(SILENCE)) {
+                FileOperation.write(file, () -> BackupWriter.create(file, first.getHeader(), passphrase, random));
+        try (InterruptHooks.Registration _ = interrupts.register(() -> FileOperation.close(writer))) {
+            for (BackUpClusterResponse part = stream.next(IDLE_TIMEOUT); part != null; part = stream.next(IDLE_TIMEOUT)) {
                 BackUpClusterResponse next = part;
-                Local.write(file, () -> {
+                FileOperation.write(file, () -> {
                     writer.write(next.getContent());
                     return next;
                 });
             }
-            return Local.write(file, () -> {
-                writer.publish();
+            return FileOperation.write(file, () -> {
+                writer.commit();
                 return first.getHeader();
             });
         } finally {
-            Local.close(writer);
+            FileOperation.close(writer);
         }
     }
 
     /** An operation on the local file, whose errors must not be mistaken for stream errors. */
-    private interface Local<T> {
+    private interface FileOperation<T> {
 
-        T go() throws IOException;
+        T run() throws IOException;
 
-        static <T> T write(Path file, Local<T> step) {
+        static <T> T write(Path file, FileOperation<T> operation) {
             try {
-                return step.go();
+                return operation.run();
             } catch (IOException e) {
                 throw new CommandException(ExitCode.FAILURE, file + " can't be written: " + e);
             }

@@ -9,7 +9,7 @@ import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.context.PrivateKeys;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.DockerText;
 import dev.mure.node.TextFile;
 import dev.mure.v1.GetRootRequest;
@@ -27,7 +27,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure swarm ca}, with Docker's output. */
 final class SwarmCa implements Command {
-    private static final List<String> OF_ROTATION =
+    private static final List<String> ROTATION_FLAGS =
             List.of("--ca-cert", "--ca-key", "--cert-expiry", "--detach", "--quiet", "--wait-for-down");
 
     @Override
@@ -50,18 +50,18 @@ final class SwarmCa implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         if (!flags.isSet("--rotate")) {
-            for (String flag : OF_ROTATION) {
+            for (String flag : ROTATION_FLAGS) {
                 if (flags.has(flag)) {
-                    throw new UsageErrors(flag + " is for --rotate only");
+                    throw new CliUsageException(flag + " is for --rotate only");
                 }
             }
             print(invocation, invocation.client()
                     .call(GetRootRequest.getDefaultInstance(), GetRootResponse.getDefaultInstance()).getRoot());
             return ExitCode.OK;
         }
-        RotateRootRequest request = request(invocation);
+        RotateRootRequest request = rotationRequest(invocation);
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
         }
@@ -81,35 +81,35 @@ final class SwarmCa implements Command {
         return ExitCode.OK;
     }
 
-    private static RotateRootRequest request(Invocation invocation) {
+    private static RotateRootRequest rotationRequest(Invocation invocation) {
         Flags flags = invocation.flags();
-        RotateRootRequest.Builder request = RotateRootRequest.newBuilder().setRequest(invocation.newRequest(0));
+        RotateRootRequest.Builder request = RotateRootRequest.newBuilder().setRequest(invocation.newRequestId(0));
         if (flags.has("--wait-for-down")) {
             request.setAbsentGrace(DockerText.of(flags.duration("--wait-for-down")));
         }
         if (flags.has("--ca-cert") != flags.has("--ca-key")) {
-            throw new UsageErrors("--ca-cert and --ca-key belong together");
+            throw new CliUsageException("--ca-cert and --ca-key belong together");
         }
         if (flags.has("--ca-cert")) {
             request.setRootCertificate(
-                    only("CERTIFICATE", "--ca-cert", flags, text -> Pem.blocks(Pem.CERTIFICATE, text)))
-                    .setRootKey(only("PRIVATE KEY", "--ca-key", flags, PrivateKeys::in));
+                    readSingleBlock("CERTIFICATE", "--ca-cert", flags, text -> Pem.blocks(Pem.CERTIFICATE, text)))
+                    .setRootKey(readSingleBlock("PRIVATE KEY", "--ca-key", flags, PrivateKeys::parse));
         }
         return request.build();
     }
 
-    private static ByteString only(String what, String flag, Flags flags, Function<String, List<byte[]>> reading) {
+    private static ByteString readSingleBlock(String label, String flag, Flags flags, Function<String, List<byte[]>> parser) {
         String file = Objects.requireNonNullElse(flags.value(flag), "");
         try {
-            List<byte[]> found = reading.apply(TextFile.read(Path.of(file)));
-            if (found.size() == 1) {
-                return ByteString.copyFrom(found.getFirst());
+            List<byte[]> blocks = parser.apply(TextFile.read(Path.of(file)));
+            if (blocks.size() == 1) {
+                return ByteString.copyFrom(blocks.getFirst());
             }
-            throw new UsageErrors(flag + " " + file + ": expected one " + what + " in PEM, found " + found.size());
+            throw new CliUsageException(flag + " " + file + ": expected one " + label + " in PEM, found " + blocks.size());
         } catch (IOException e) {
-            throw new UsageErrors(flag + " " + file + " can't be read: " + PrivateFile.reason(e));
+            throw new CliUsageException(flag + " " + file + " can't be read: " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
-            throw new UsageErrors(flag + " " + file + ": " + e.getMessage());
+            throw new CliUsageException(flag + " " + file + ": " + e.getMessage());
         }
     }
 

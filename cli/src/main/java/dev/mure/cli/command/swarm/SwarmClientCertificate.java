@@ -11,7 +11,7 @@ import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.DockerText;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.GetClusterRequest;
@@ -65,60 +65,60 @@ final class SwarmClientCertificate implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        String renewed = flags.value("--renew");
-        if (renewed != null) {
-            flags.noArguments();
+        String renewPath = flags.value("--renew");
+        if (renewPath != null) {
+            flags.requireNoArguments();
             for (String other : List.of("--role", "--valid", "--output", "--docker", "--list", "--revoke")) {
                 if (flags.has(other)) {
-                    throw new UsageErrors("--renew keeps a certificate as and where it is: leave out " + other);
+                    throw new CliUsageException("--renew keeps a certificate as and where it is: leave out " + other);
                 }
             }
-            return CertificateRenewal.run(invocation, Path.of(renewed));
+            return CertificateRenewal.run(invocation, Path.of(renewPath));
         }
         if (flags.isSet("--list")) {
-            flags.noArguments();
+            flags.requireNoArguments();
             return list(invocation);
         }
-        String revoked = flags.value("--revoke");
-        if (revoked != null) {
-            flags.noArguments();
+        String revokeId = flags.value("--revoke");
+        if (revokeId != null) {
+            flags.requireNoArguments();
             invocation.out().append(invocation.client()
                     .call(RevokeClientCertificateRequest.newBuilder()
-                            .setRequest(invocation.newRequest(0))
-                            .setId(revoked)
+                            .setRequest(invocation.newRequestId(0))
+                            .setId(revokeId)
                             .build(), RevokeClientCertificateResponse.getDefaultInstance())
                     .getName()).append('\n');
             return ExitCode.OK;
         }
-        return give(invocation, flags.onlyArgument("NAME"));
+        return issue(invocation, flags.onlyArgument("NAME"));
     }
 
-    private static ExitCode give(Invocation invocation, String name) {
+    private static ExitCode issue(Invocation invocation, String name) {
         Flags flags = invocation.flags();
-        Optional<DockerCertDirectory> docker = Optional.ofNullable(flags.value("--docker")).map(DockerCertDirectory::named);
-        String manager = docker.isPresent() ? managerFor(invocation) : "";
+        Optional<DockerCertDirectory> docker = Optional.ofNullable(flags.value("--docker")).map(DockerCertDirectory::of);
+        String manager = docker.isPresent() ? dockerApiAddress(invocation) : "";
         docker.ifPresent(DockerCertDirectory::prepare);
-        KeyPair keys = keys();
+        KeyPair keyPair = generateKeyPair();
         IssueClientCertificateRequest.Builder request = IssueClientCertificateRequest.newBuilder()
                 .setName(name)
-                .setRole(role(flags))
+                .setRole(parseRole(flags))
                 .setRenewable(flags.isSet("--renewable"))
-                .setPublicKey(ByteString.copyFrom(keys.getPublic().getEncoded()));
+                .setPublicKey(ByteString.copyFrom(keyPair.getPublic().getEncoded()));
         if (flags.has("--valid")) {
             request.setValid(DockerText.of(flags.duration("--valid")));
         }
-        IssueClientCertificateResponse answer =
+        IssueClientCertificateResponse response =
                 invocation.client().call(request.build(), IssueClientCertificateResponse.getDefaultInstance());
-        String key = Pem.block(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded());
+        String key = Pem.block(Pem.PRIVATE_KEY, keyPair.getPrivate().getEncoded());
         if (docker.isPresent()) {
-            write(docker.get().path().toString(), () -> docker.get().write(answer, key));
+            write(docker.get().path().toString(), () -> docker.get().write(response, key));
             invocation.out().append(docker.get().nextSteps(manager));
             return ExitCode.OK;
         }
         // The key goes last, because Java's CertificateFactory treats the first block as a certificate, whatever its
         // type.
-        String text = Pem.block(Pem.CERTIFICATE, answer.getCertificate().toByteArray())
-                + Pem.block(Pem.CERTIFICATE, answer.getRootCertificate().toByteArray())
+        String text = Pem.block(Pem.CERTIFICATE, response.getCertificate().toByteArray())
+                + Pem.block(Pem.CERTIFICATE, response.getRootCertificate().toByteArray())
                 + key;
         String file = flags.value("--output");
         if (file == null) {
@@ -129,23 +129,23 @@ final class SwarmClientCertificate implements Command {
         return ExitCode.OK;
     }
 
-    private interface Writing {
+    private interface WriteAction {
         void run() throws IOException;
     }
 
-    private static void write(String where, Writing writing) {
+    private static void write(String destination, WriteAction action) {
         try {
-            writing.run();
+            action.run();
         } catch (IOException e) {
-            throw new CommandException(ExitCode.FAILURE, "can't write " + where + ": " + PrivateFile.reason(e)
+            throw new CommandException(ExitCode.FAILURE, "can't write " + destination + ": " + PrivateFile.reason(e)
                     + "; the certificate was given all the same, see 'mure swarm client-certificate --list'");
         }
     }
 
     /** Returns the HOST:PORT at which the Docker CLI reaches the manager that this command is connected to. */
-    private static String managerFor(Invocation invocation) {
+    private static String dockerApiAddress(Invocation invocation) {
         if (invocation.flags().has("--output")) {
-            throw new UsageErrors("--docker and --output write the same in two forms: give one of them");
+            throw new CliUsageException("--docker and --output write the same in two forms: give one of them");
         }
         String address = invocation.client()
                 .call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
@@ -158,16 +158,16 @@ final class SwarmClientCertificate implements Command {
         return address;
     }
 
-    private static OperatorRole role(Flags flags) {
+    private static OperatorRole parseRole(Flags flags) {
         String role = flags.value("--role");
         return switch (role == null ? "read-only" : role) {
             case "admin" -> OperatorRole.OPERATOR_ROLE_ADMIN;
             case "read-only" -> OperatorRole.OPERATOR_ROLE_READ_ONLY;
-            default -> throw new UsageErrors("unknown role " + role + ": expected admin or read-only");
+            default -> throw new CliUsageException("unknown role " + role + ": expected admin or read-only");
         };
     }
 
-    private static KeyPair keys() {
+    private static KeyPair generateKeyPair() {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
@@ -178,13 +178,13 @@ final class SwarmClientCertificate implements Command {
     }
 
     private static ExitCode list(Invocation invocation) {
-        List<ClientCertificate> known = invocation.client()
+        List<ClientCertificate> certificates = invocation.client()
                 .call(GetClusterRequest.getDefaultInstance(), GetClusterResponse.getDefaultInstance())
                 .getCluster()
                 .getClientCertificatesList();
         Flags flags = invocation.flags();
         if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            for (ClientCertificate certificate : known) {
+            for (ClientCertificate certificate : certificates) {
                 invocation.out().append(id(certificate)).append('\n');
             }
             return ExitCode.OK;
@@ -193,7 +193,7 @@ final class SwarmClientCertificate implements Command {
                 new Listing.Column("Role", "ROLE"), new Listing.Column("Expires", "EXPIRES"),
                 new Listing.Column("Status", "STATUS"), new Listing.Column("GivenBy", "GIVEN BY")));
         long now = invocation.environment().time().now().getEpochSecond();
-        for (ClientCertificate certificate : known) {
+        for (ClientCertificate certificate : certificates) {
             listing.add(id(certificate), certificate.getName(),
                     certificate.getRole() == OperatorRole.OPERATOR_ROLE_ADMIN ? "admin" : "read-only",
                     DockerText.of(certificate.getNotAfter()), status(certificate, now), certificate.getGivenBy());

@@ -27,10 +27,10 @@ public final class SwarmCommands implements CommandGroup {
             case "backup" -> new SwarmBackup(PassphrasePrompt.ON_TERMINAL, new SecureRandom());
             case "ca" -> new SwarmCa();
             case "client-certificate" -> new SwarmClientCertificate();
-            case "init" -> new SwarmInit(NodeServices.ofThisMachine());
-            case "join" -> new SwarmJoin(NodeServices.ofThisMachine());
-            case "join-token" -> new SwarmJoinToken(NodeServices.ofThisMachine());
-            case "leave" -> new SwarmLeave(NodeServices.ofThisMachine());
+            case "init" -> new SwarmInit(NodeServices.ofThisHost());
+            case "join" -> new SwarmJoin(NodeServices.ofThisHost());
+            case "join-token" -> new SwarmJoinToken(NodeServices.ofThisHost());
+            case "leave" -> new SwarmLeave(NodeServices.ofThisHost());
             case "status" -> new SwarmStatus();
             case "unlock" -> new SwarmUnlock();
             case "unlock-key" -> new SwarmUnlockKey();

@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
@@ -26,7 +26,7 @@ final class SwarmInit implements Command {
 
     @Override
     public CommandSpec spec() {
-        return NodeFlags.add(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.", "",
+        return NodeFlags.declare(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.", "",
                 "Starts the services of the installed package, a manager and an agent, now and whenever the machine starts."))
                 .flag("--autolock",
                         "Managers must be unlocked after each start, with a key that 'mure swarm unlock-key' prints.")
@@ -36,19 +36,19 @@ final class SwarmInit implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
-        if (!invocation.isAboutThisMachine()) {
-            throw new UsageErrors(
+        flags.requireNoArguments();
+        if (!invocation.targetsLocalManager()) {
+            throw new CliUsageException(
                     "'swarm init' is about this machine, and --host, MURE_HOST or a context names another manager:"
                             + " leave that out");
         }
-        services.requireFresh();
-        List<String> first = new ArrayList<>(List.of("--init"));
+        services.requireUnjoined();
+        List<String> firstStartOptions = new ArrayList<>(List.of("--init"));
         if (flags.isSet("--autolock")) {
-            first.add("--autolock");
+            firstStartOptions.add("--autolock");
         }
-        first.addAll(NodeFlags.manager(flags));
-        services.start(List.of(), first, "", NodeFlags.agent(flags));
+        firstStartOptions.addAll(NodeFlags.managerOptions(flags));
+        services.start(List.of(), firstStartOptions, "", NodeFlags.agentOptions(flags));
 
         var cluster = invocation.client().call(GetClusterRequest.getDefaultInstance(),
                 GetClusterResponse.getDefaultInstance());
@@ -64,7 +64,7 @@ final class SwarmInit implements Command {
 
                 To add a manager to this swarm, run 'mure swarm join-token manager' and follow the instructions.
 
-                """.formatted(cluster.getLeaderId(), JoinCommandText.byService(token)));
+                """.formatted(cluster.getLeaderId(), JoinCommandText.forPackage(token)));
         return ExitCode.OK;
     }
 }

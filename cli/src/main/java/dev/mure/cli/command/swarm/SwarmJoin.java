@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.NodeAddress;
 import dev.mure.node.TextFile;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure swarm join}. */
 final class SwarmJoin implements Command {
 
-    private static final int PORT = 7370;
+    private static final int DEFAULT_PORT = 7370;
 
     private final NodeServices services;
 
@@ -28,7 +28,7 @@ final class SwarmJoin implements Command {
 
     @Override
     public CommandSpec spec() {
-        return NodeFlags.add(FlagSpecs.command("[OPTIONS] HOST[:PORT]",
+        return NodeFlags.declare(FlagSpecs.command("[OPTIONS] HOST[:PORT]",
                 "Make this machine a node of the swarm of that manager.", "",
                 "As a worker or a manager, as the token says. Starts the services of the installed package, now and whenever the"
                         + " machine starts."))
@@ -40,37 +40,37 @@ final class SwarmJoin implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        String given = flags.onlyArgument("HOST[:PORT]");
-        String manager = NodeAddress.parse(given).or(() -> NodeAddress.parse(given + ":" + PORT))
-                .orElseThrow(() -> Flags.invalid("the manager", given, "HOST or HOST:PORT"))
+        String argument = flags.onlyArgument("HOST[:PORT]");
+        String manager = NodeAddress.parse(argument).or(() -> NodeAddress.parse(argument + ":" + DEFAULT_PORT))
+                .orElseThrow(() -> Flags.invalid("the manager", argument, "HOST or HOST:PORT"))
                 .toString();
         String token = token(flags, invocation.environment().variable("MURE_JOIN_TOKEN"));
-        services.requireFresh();
-        List<String> join = List.of("--join", manager);
-        List<String> always = new ArrayList<>(List.of("--standby"));
-        always.addAll(join);
-        List<String> agent = new ArrayList<>(NodeFlags.agent(flags));
-        agent.addAll(join);
-        services.start(always, NodeFlags.manager(flags), token, agent);
-        invocation.out().append("This node joined a swarm as a ").append(services.manages() ? "manager" : "worker")
+        services.requireUnjoined();
+        List<String> joinOptions = List.of("--join", manager);
+        List<String> managerOptions = new ArrayList<>(List.of("--standby"));
+        managerOptions.addAll(joinOptions);
+        List<String> agentOptions = new ArrayList<>(NodeFlags.agentOptions(flags));
+        agentOptions.addAll(joinOptions);
+        services.start(managerOptions, NodeFlags.managerOptions(flags), token, agentOptions);
+        invocation.out().append("This node joined a swarm as a ").append(services.isManager() ? "manager" : "worker")
                 .append(".\n");
         return ExitCode.OK;
     }
 
-    private static String token(Flags flags, @Nullable String variable) {
+    private static String token(Flags flags, @Nullable String fromEnvironment) {
         String file = flags.value("--token-file");
         String token = flags.value("--token");
         if (file != null) {
             try {
                 return TextFile.read(Path.of(file)).strip();
             } catch (IOException e) {
-                throw new UsageErrors("can't read --token-file " + file + ": " + e.getMessage());
+                throw new CliUsageException("can't read --token-file " + file + ": " + e.getMessage());
             }
         }
-        if (token != null || variable != null) {
-            return token != null ? token : String.valueOf(variable);
+        if (token != null || fromEnvironment != null) {
+            return token != null ? token : String.valueOf(fromEnvironment);
         }
-        throw new UsageErrors(
+        throw new CliUsageException(
                 "joining needs a token: add --token TOKEN; 'mure swarm join-token worker|manager' prints it on a"
                         + " manager");
     }

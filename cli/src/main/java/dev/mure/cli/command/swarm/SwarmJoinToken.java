@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetJoinTokenRequest;
 import dev.mure.v1.GetJoinTokenResponse;
@@ -43,26 +43,26 @@ final class SwarmJoinToken implements Command {
         CertificateRole role = switch (name) {
             case "worker" -> CertificateRole.CERTIFICATE_ROLE_WORKER;
             case "manager" -> CertificateRole.CERTIFICATE_ROLE_MANAGER;
-            default -> throw new UsageErrors("unknown role " + name + ": expected worker or manager");
+            default -> throw new CliUsageException("unknown role " + name + ": expected worker or manager");
         };
         boolean quiet = flags.isSet("--quiet");
         StringBuilder text = new StringBuilder();
         if (flags.isSet("--rotate")) {
             invocation.client().call(RotateJoinTokenRequest.newBuilder()
-                    .setRequest(invocation.newRequest(0)).setRole(role).build(),
+                    .setRequest(invocation.newRequestId(0)).setRole(role).build(),
                     RotateJoinTokenResponse.getDefaultInstance());
             if (!quiet) {
                 text.append("Successfully rotated ").append(name).append(" join token.\n\n");
             }
         }
-        GetJoinTokenResponse answer =
+        GetJoinTokenResponse response =
                 invocation.client().call(GetJoinTokenRequest.newBuilder().setRole(role).build(),
                         GetJoinTokenResponse.getDefaultInstance());
         if (quiet) {
-            text.append(answer.getToken()).append('\n');
+            text.append(response.getToken()).append('\n');
         } else {
             text.append("To add a ").append(name).append(" to this swarm, run the following command:\n\n    ")
-                    .append(services.areInstalled() ? JoinCommandText.byService(answer) : JoinCommandText.byProcess(answer, name))
+                    .append(services.areInstalled() ? JoinCommandText.forPackage(response) : JoinCommandText.forProcess(response, name))
                     .append("\n\n");
         }
         invocation.out().append(text);

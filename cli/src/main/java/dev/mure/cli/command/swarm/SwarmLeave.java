@@ -32,11 +32,11 @@ final class SwarmLeave implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         invocation.client().requireOne("swarm leave");
         invocation.client().call(LeaveSwarmRequest.newBuilder().setForce(flags.isSet("--force")).build(),
                 LeaveSwarmResponse.getDefaultInstance());
-        if (invocation.isAboutThisMachine() && services.makeANode()) {
+        if (invocation.targetsLocalManager() && services.areConfigured()) {
             services.stop();
         }
         invocation.out().append("Node left the swarm.\n");

@@ -31,7 +31,7 @@ final class SwarmStatus implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         GetSwarmStatusResponse status = invocation.client().call(GetSwarmStatusRequest.getDefaultInstance(),
                 GetSwarmStatusResponse.getDefaultInstance());
         Instant now = invocation.environment().time().now();
@@ -53,7 +53,7 @@ final class SwarmStatus implements Command {
         text.append("Leader:  ").append(leader(status, now)).append('\n');
         text.append("Quorum:  ").append(quorum(status)).append('\n');
         if (status.hasCertificateLifetime()) {
-            text.append("Expiry:  ").append(GoDuration.print(DockerText.of(status.getCertificateLifetime())))
+            text.append("Expiry:  ").append(GoDuration.format(DockerText.of(status.getCertificateLifetime())))
                     .append(" for certificates of nodes\n");
         }
         if (status.getFeatureLevel() > 0) {

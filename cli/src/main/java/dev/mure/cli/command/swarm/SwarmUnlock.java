@@ -18,8 +18,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure swarm unlock}, with Docker's output. */
 final class SwarmUnlock implements Command {
     /** Time within which an unlocked manager starts serving requests. */
-    private static final Duration START = Duration.ofSeconds(15);
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     @Override
     public CommandSpec spec() {
@@ -32,8 +32,8 @@ final class SwarmUnlock implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
-        String key = SecretInput.ask("Enter unlock key: ", invocation.in()).strip();
+        flags.requireNoArguments();
+        String key = SecretInput.read("Enter unlock key: ", invocation.in()).strip();
         invocation.client().requireOne("swarm unlock");
         invocation.client().call(UnlockManagerRequest.newBuilder().setUnlockKey(key).build(),
                 UnlockManagerResponse.getDefaultInstance());
@@ -46,15 +46,15 @@ final class SwarmUnlock implements Command {
      * because that command reports it.
      */
     private static void awaitStart(Invocation invocation) {
-        Deadline end = Deadline.in(START, invocation.environment().time()::nanoTime);
-        GetClusterRequest anything =
+        Deadline deadline = Deadline.after(STARTUP_TIMEOUT, invocation.environment().time()::nanoTime);
+        GetClusterRequest probe =
                 GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build();
-        while (!end.isOver()) {
+        while (!deadline.isExpired()) {
             try {
-                invocation.client().call(anything, GetClusterResponse.getDefaultInstance());
+                invocation.client().call(probe, GetClusterResponse.getDefaultInstance());
                 return;
             } catch (CommandException e) {
-                invocation.environment().time().pause(PAUSE);
+                invocation.environment().time().sleep(POLL_INTERVAL);
             }
         }
     }

@@ -26,11 +26,11 @@ final class SwarmUnlockKey implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         boolean quiet = flags.isSet("--quiet");
         if (flags.isSet("--rotate")) {
             invocation.client().call(
-                    RotateUnlockKeyRequest.newBuilder().setRequest(invocation.newRequest(0)).build(),
+                    RotateUnlockKeyRequest.newBuilder().setRequest(invocation.newRequestId(0)).build(),
                     RotateUnlockKeyResponse.getDefaultInstance());
             if (!quiet) {
                 invocation.out().append("Successfully rotated manager unlock key.\n\n");

@@ -5,7 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
 import dev.mure.v1.RotateDataKeyRequest;
@@ -20,8 +20,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure swarm update}, with Docker's output. */
 final class SwarmUpdate implements Command {
 
-    private static final String HISTORY = "--task-history-limit";
-    private static final int LONGEST_HISTORY = 1_000;
+    private static final String HISTORY_LIMIT_FLAG = "--task-history-limit";
+    private static final int MAX_HISTORY_LIMIT = 1_000;
 
     @Override
     public CommandSpec spec() {
@@ -32,42 +32,42 @@ final class SwarmUpdate implements Command {
                 .value("--cert-expiry", "DURATION",
                         "How long the next certificates of nodes are good, 1h to 2160h (default 2160h).")
                 .flag("--rotate-data-key", "Encrypt what the managers store with a new key from here on.")
-                .value(HISTORY, "N", "How many tasks of each slot are kept, with their logs, 0 to 1000 (default 5).")
+                .value(HISTORY_LIMIT_FLAG, "N", "How many tasks of each slot are kept, with their logs, 0 to 1000 (default 5).")
                 .build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
-                && !flags.has(HISTORY)) {
-            throw new UsageErrors("nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY);
+                && !flags.has(HISTORY_LIMIT_FLAG)) {
+            throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY_LIMIT_FLAG);
         }
         OptionalInt history =
-                flags.has(HISTORY) ? OptionalInt.of(flags.count(HISTORY, LONGEST_HISTORY)) : OptionalInt.empty();
+                flags.has(HISTORY_LIMIT_FLAG) ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT)) : OptionalInt.empty();
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
         }
         if (history.isPresent()) {
             invocation.client().call(SetTaskHistoryLimitRequest.newBuilder()
-                    .setRequest(invocation.newRequest(0)).setLimit(history.getAsInt()).build(),
+                    .setRequest(invocation.newRequestId(0)).setLimit(history.getAsInt()).build(),
                     SetTaskHistoryLimitResponse.getDefaultInstance());
         }
-        boolean unlockText = false;
+        boolean showUnlockKey = false;
         if (flags.has("--autolock")) {
             boolean enabled = flags.isSet("--autolock");
-            unlockText = invocation.client().call(SetAutolockRequest.newBuilder()
-                    .setRequest(invocation.newRequest(0)).setEnabled(enabled).build(),
+            showUnlockKey = invocation.client().call(SetAutolockRequest.newBuilder()
+                    .setRequest(invocation.newRequestId(0)).setEnabled(enabled).build(),
                     SetAutolockResponse.getDefaultInstance()).getChanged() && enabled;
         }
         if (flags.isSet("--rotate-data-key")) {
             invocation.client().call(
-                    RotateDataKeyRequest.newBuilder().setRequest(invocation.newRequest(0)).build(),
+                    RotateDataKeyRequest.newBuilder().setRequest(invocation.newRequestId(0)).build(),
                     RotateDataKeyResponse.getDefaultInstance());
         }
         invocation.out().append("Swarm updated.\n");
-        if (unlockText) {
+        if (showUnlockKey) {
             invocation.out().append(UnlockText.of(
                     invocation.client()
                             .call(GetUnlockKeyRequest.getDefaultInstance(), GetUnlockKeyResponse.getDefaultInstance())

@@ -40,27 +40,27 @@ public final class TaskList {
     public static ListTasksRequest filter(Invocation invocation) {
         FilterFlag filters = new FilterFlag(invocation.flags(), "desired-state", "id", "name", "node");
         ListTasksRequest.Builder request =
-                ListTasksRequest.newBuilder().addAllIds(filters.of("id")).addAllNames(filters.of("name"))
+                ListTasksRequest.newBuilder().addAllIds(filters.valuesOf("id")).addAllNames(filters.valuesOf("name"))
                         .setConsistency(StaleReads.consistency(invocation.flags()));
-        for (String state : filters.of("desired-state")) {
-            request.addDesiredStates(taskState(state));
+        for (String state : filters.valuesOf("desired-state")) {
+            request.addDesiredStates(parseTaskState(state));
         }
-        for (String node : filters.of("node")) {
-            request.addNodes(node.equals("self") ? self(invocation) : node);
+        for (String node : filters.valuesOf("node")) {
+            request.addNodes(node.equals("self") ? selfNodeId(invocation) : node);
         }
         return request.build();
     }
 
-    private static TaskState taskState(String word) {
+    private static TaskState parseTaskState(String value) {
         for (TaskState state : TaskState.values()) {
-            if (state != TaskState.UNRECOGNIZED && DockerText.of(state).equals(word.toLowerCase(Locale.ROOT))) {
+            if (state != TaskState.UNRECOGNIZED && DockerText.of(state).equals(value.toLowerCase(Locale.ROOT))) {
                 return state;
             }
         }
-        throw Flags.invalid("--filter desired-state", word, "a state such as running, ready, shutdown");
+        throw Flags.invalid("--filter desired-state", value, "a state such as running, ready, shutdown");
     }
 
-    private static String self(Invocation invocation) {
+    private static String selfNodeId(Invocation invocation) {
         ListNodesRequest request =
                 ListNodesRequest.newBuilder().setConsistency(StaleReads.consistency(invocation.flags())).build();
         for (NodeView node : invocation.client().call(request, ListNodesResponse.getDefaultInstance()).getNodesList()) {
@@ -74,13 +74,13 @@ public final class TaskList {
     /** Prints the tasks according to {@code --format}. */
     public static void print(List<TaskView> tasks, Invocation invocation) {
         Flags flags = invocation.flags();
-        boolean whole = flags.isSet("--no-trunc");
-        boolean ids = flags.isSet("--no-resolve");
+        boolean noTrunc = flags.isSet("--no-trunc");
+        boolean showIds = flags.isSet("--no-resolve");
         String format = flags.value("--format");
-        tasks.sort(new ByNameNewestFirst(ids));
+        tasks.sort(new ByNameNewestFirst(showIds));
         if (flags.isSet("--quiet") && format == null) {
             for (TaskView task : tasks) {
-                invocation.out().append(whole ? task.getTask().getId() : DockerText.shortId(task.getTask().getId()))
+                invocation.out().append(noTrunc ? task.getTask().getId() : DockerText.shortId(task.getTask().getId()))
                         .append('\n');
             }
             return;
@@ -93,27 +93,27 @@ public final class TaskList {
         String previous = "";
         for (TaskView view : tasks) {
             Task task = view.getTask();
-            String name = name(view, ids);
+            String name = name(view, showIds);
             boolean replaced = name.equals(previous) && Listing.isTable(format);
-            listing.add(whole ? task.getId() : DockerText.shortId(task.getId()), replaced ? " \\_ " + name : name,
-                    whole ? view.getImage() : DockerText.familiar(view.getImage()),
-                    ids ? task.getNodeId() : view.getNodeName(),
-                    DockerText.capital(DockerText.of(task.getDesired().getState())), currentState(task, invocation),
-                    error(view, whole, invocation), PortListText.print(task.getStatus().getContainer().getPortsList()));
+            listing.add(noTrunc ? task.getId() : DockerText.shortId(task.getId()), replaced ? " \\_ " + name : name,
+                    noTrunc ? view.getImage() : DockerText.withoutDigest(view.getImage()),
+                    showIds ? task.getNodeId() : view.getNodeName(),
+                    DockerText.capitalize(DockerText.of(task.getDesired().getState())), currentState(task, invocation),
+                    error(view, noTrunc, invocation), PortListText.print(task.getStatus().getContainer().getPortsList()));
             previous = name;
         }
         FormatFlags.print(listing, invocation);
     }
 
-    private static String name(TaskView view, boolean ids) {
+    private static String name(TaskView view, boolean showIds) {
         Task task = view.getTask();
-        String service = ids || view.getServiceName().isEmpty() ? task.getServiceId() : view.getServiceName();
+        String service = showIds || view.getServiceName().isEmpty() ? task.getServiceId() : view.getServiceName();
         return service + "."
                 + (task.getOnlyNodeId().isEmpty() ? Integer.toString(task.getSlot()) : task.getOnlyNodeId());
     }
 
     private static String currentState(Task task, Invocation invocation) {
-        return DockerText.capital(DockerText.of(task.getStatus().getState())) + " "
+        return DockerText.capitalize(DockerText.of(task.getStatus().getState())) + " "
                 + HumanDuration.ago(DockerText.since(task.getStatus().getAt(), invocation.environment().time().now()));
     }
 
@@ -121,22 +121,22 @@ public final class TaskList {
      * Returns the task's error. Errors are truncated only on a terminal. The reason why a slot is not running is never
      * truncated, because its end states if and when the slot is retried.
      */
-    private static String error(TaskView view, boolean whole, Invocation invocation) {
+    private static String error(TaskView view, boolean noTrunc, Invocation invocation) {
         String error = view.getTask().getStatus().getError();
         if (error.isEmpty() || !view.getTrouble().isEmpty()) {
-            String trouble = TaskProblemText.words(view, invocation.environment().time().now()).replace('\n', ' ');
-            return trouble.isEmpty() ? "" : "\"" + trouble + "\"";
+            String problem = TaskProblemText.describe(view, invocation.environment().time().now()).replace('\n', ' ');
+            return problem.isEmpty() ? "" : "\"" + problem + "\"";
         }
-        boolean cut = !whole && invocation.environment().screen().isTerminal()
+        boolean truncate = !noTrunc && invocation.environment().screen().isTerminal()
                 && error.codePointCount(0, error.length()) > MAX_ERROR_LENGTH;
-        String text = cut ? error.substring(0, error.offsetByCodePoints(0, MAX_ERROR_LENGTH - 1)) + "…" : error;
+        String text = truncate ? error.substring(0, error.offsetByCodePoints(0, MAX_ERROR_LENGTH - 1)) + "…" : error;
         return "\"" + text.replace('\n', ' ') + "\"";
     }
 
-    private record ByNameNewestFirst(boolean ids) implements Comparator<TaskView> {
+    private record ByNameNewestFirst(boolean showIds) implements Comparator<TaskView> {
         @Override
         public int compare(TaskView left, TaskView right) {
-            int byName = NaturalOrder.compare(name(left, ids), name(right, ids));
+            int byName = NaturalOrder.compare(name(left, showIds), name(right, showIds));
             return byName != 0
                     ? byName
                     : Long.compareUnsigned(right.getTask().getMeta().getCreatedVersion(),

@@ -19,22 +19,22 @@ import org.jspecify.annotations.Nullable;
 final class ClusterWatch implements AutoCloseable {
 
     /** Managers send a message at least every 2 s. */
-    private static final Duration SILENCE = Duration.ofSeconds(6);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(6);
     /** A manager without a leader for this many messages may be partitioned from managers that have one. */
-    private static final int MOST_STALE = 3;
+    private static final int MAX_STALE_MESSAGES = 3;
 
     private final ControlClient client;
     private @Nullable MessageStream<WatchClusterResponse> stream;
-    private ClusterPicture picture = ClusterPicture.NONE;
-    private int tries;
-    private int stale;
+    private WatchedCluster cluster = WatchedCluster.EMPTY;
+    private int attempts;
+    private int staleMessages;
 
     ClusterWatch(ControlClient client) {
         this.client = client;
     }
 
     /** Returns the first state, or fails the command if no manager provides it. */
-    ClusterPicture first() {
+    WatchedCluster first() {
         // A regular call waits and prints advice as in every other command if no manager is reachable.
         var _ = client.call(GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
                 GetClusterResponse.getDefaultInstance());
@@ -42,9 +42,9 @@ final class ClusterWatch implements AutoCloseable {
             try {
                 return next();
             } catch (IOException e) {
-                if (tries >= client.managerCount()) {
-                    throw e.getCause() instanceof CommandException said
-                            ? said
+                if (attempts >= client.managerCount()) {
+                    throw e.getCause() instanceof CommandException failure
+                            ? failure
                             : new CommandException(ExitCode.UNREACHABLE,
                                     "cannot reach a manager at " + client.addresses() + ": " + e.getMessage());
                 }
@@ -59,17 +59,17 @@ final class ClusterWatch implements AutoCloseable {
      *     if the manager reported a reason
      * @throws ControlException if trying another manager cannot help
      */
-    ClusterPicture next() throws IOException {
-        if (stale >= MOST_STALE && client.managerCount() > 1) {
-            leave();
+    WatchedCluster next() throws IOException {
+        if (staleMessages >= MAX_STALE_MESSAGES && client.managerCount() > 1) {
+            failOver();
         }
         try {
             return read();
         } catch (IOException e) {
-            leave();
+            failOver();
             throw e;
         } catch (ControlException e) {
-            leave();
+            failOver();
             if (e.code() != Code.UNIMPLEMENTED) {
                 throw e;
             }
@@ -78,30 +78,30 @@ final class ClusterWatch implements AutoCloseable {
         }
     }
 
-    private ClusterPicture read() throws IOException {
+    private WatchedCluster read() throws IOException {
         if (stream == null) {
-            stream = client.streams().watchCluster(tries);
+            stream = client.streams().watchCluster(attempts);
         }
-        ClusterPicture next = picture;
-        WatchClusterResponse news;
+        WatchedCluster next = cluster;
+        WatchClusterResponse update;
         do {
-            news = stream.next(SILENCE);
-            if (news == null) {
+            update = stream.next(IDLE_TIMEOUT);
+            if (update == null) {
                 throw new EOFException("the manager ended the stream");
             }
-            next = next.with(news);
-        } while (news.getMore());
-        picture = next;
-        tries = 0;
-        stale = news.getStale() ? stale + 1 : 0;
+            next = next.apply(update);
+        } while (update.getMore());
+        cluster = next;
+        attempts = 0;
+        staleMessages = update.getStale() ? staleMessages + 1 : 0;
         return next;
     }
 
     /** Switches to the next manager. Attempts are counted from the last manager that opened a stream. */
-    private void leave() {
+    private void failOver() {
         close();
-        stale = 0;
-        tries++;
+        staleMessages = 0;
+        attempts++;
     }
 
     @Override

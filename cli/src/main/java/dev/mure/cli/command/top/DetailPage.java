@@ -1,6 +1,6 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.cli.command.top.TopPage.Block;
 import dev.mure.cli.format.ExplanationText;
 import dev.mure.cli.format.NaturalOrder;
@@ -25,56 +25,56 @@ import java.util.stream.Collectors;
 /** The page of an opened row: its full {@code mure explain} output, and its tasks with their resource usage. */
 final class DetailPage {
 
-    private static final int MOST_CELLS = 24;
+    private static final int MAX_CELLS = 24;
     private static final String GAP = "  ";
 
-    private final TopSnapshot sight;
+    private final TopSnapshot snapshot;
     private final int width;
-    private final List<StyledLine> head = new ArrayList<>();
+    private final List<StyledLine> header = new ArrayList<>();
     private final List<StyledLine> body = new ArrayList<>();
 
-    private DetailPage(TopSnapshot sight, int width) {
-        this.sight = sight;
+    private DetailPage(TopSnapshot snapshot, int width) {
+        this.snapshot = snapshot;
         this.width = width;
     }
 
-    static TopPage of(TopSnapshot sight, RowSubject subject, int width) {
-        DetailPage page = new DetailPage(sight, width);
+    static TopPage of(TopSnapshot snapshot, RowSubject subject, int width) {
+        DetailPage page = new DetailPage(snapshot, width);
         switch (subject.kind()) {
-            case SERVICE -> sight.picture().service(subject.id()).ifPresent(page::service);
-            case NODE -> sight.picture().node(subject.id()).ifPresent(page::node);
+            case SERVICE -> snapshot.cluster().service(subject.id()).ifPresent(page::addService);
+            case NODE -> snapshot.cluster().node(subject.id()).ifPresent(page::addNode);
             case CLUSTER -> {
-                page.head.addAll(OverviewPage.head(sight, width));
-                sight.picture().cluster().getExplanationsList().forEach(page::explain);
+                page.header.addAll(OverviewPage.header(snapshot, width));
+                snapshot.cluster().summary().getExplanationsList().forEach(page::addExplanation);
             }
         }
-        return new TopPage(page.head.isEmpty() ? List.of(StyledLine.of("It was removed.", Look.STRONG)) : page.head,
+        return new TopPage(page.header.isEmpty() ? List.of(StyledLine.of("It was removed.", Style.BOLD)) : page.header,
                 List.of(new Block(Optional.empty(), page.body)));
     }
 
-    private void service(ServiceSummary service) {
-        head.add(StyledLine.of(service.getName() + GAP, Look.STRONG).plus(TaskGlyphs.of(service.getCells(), MOST_CELLS))
-                .plus(GAP + TopText.share(service)));
-        head.addAll(StyledLine.wrapped(DockerText.familiar(service.getImage()) + ", revision " + service.getRevision()
+    private void addService(ServiceSummary service) {
+        header.add(StyledLine.of(service.getName() + GAP, Style.BOLD).plus(TaskGlyphs.of(service.getCells(), MAX_CELLS))
+                .plus(GAP + TopText.replicaCount(service)));
+        header.addAll(StyledLine.wrap(DockerText.withoutDigest(service.getImage()) + ", revision " + service.getRevision()
                 + (service.getStack().isEmpty() ? "" : ", of stack " + service.getStack()) + ". "
-                + TopText.use(sight.usage()), Look.FAINT, width));
+                + TopText.usageSummary(snapshot.usage()), Style.DIM, width));
         if (service.hasRollout()) {
             body.add(StyledLine.EMPTY);
-            body.addAll(StyledLine.wrapped(TopText.progress(service), Look.PLAIN, width));
-            TopText.waits(service.getRollout(), sight.clockMillis())
-                    .forEach(wait -> body.addAll(StyledLine.wrapped(GAP + wait, Look.FAINT, width)));
+            body.addAll(StyledLine.wrap(TopText.progress(service), Style.PLAIN, width));
+            TopText.waitReasons(service.getRollout(), snapshot.clockMillis())
+                    .forEach(wait -> body.addAll(StyledLine.wrap(GAP + wait, Style.DIM, width)));
         }
-        troubles(service.hasExplanation() ? List.of(service.getExplanation()) : List.of());
-        tasks();
+        addExplanations(service.hasExplanation() ? List.of(service.getExplanation()) : List.of());
+        addTasks();
     }
 
-    private void node(NodeSummary node) {
-        head.add(StyledLine.of(node.getName() + GAP, Look.STRONG).plus(NodesPage.state(node)).plus(GAP)
-                .plus(TaskGlyphs.of(node.getCells(), MOST_CELLS)));
-        head.addAll(StyledLine.wrapped("Set aside: " + TopText.setAside(node) + ". " + TopText.use(sight.usage()), Look.FAINT,
+    private void addNode(NodeSummary node) {
+        header.add(StyledLine.of(node.getName() + GAP, Style.BOLD).plus(NodesPage.state(node)).plus(GAP)
+                .plus(TaskGlyphs.of(node.getCells(), MAX_CELLS)));
+        header.addAll(StyledLine.wrap("Set aside: " + TopText.reservations(node) + ". " + TopText.usageSummary(snapshot.usage()), Style.DIM,
                 width));
-        troubles(node.hasExplanation() ? List.of(node.getExplanation()) : List.of());
-        tasks();
+        addExplanations(node.hasExplanation() ? List.of(node.getExplanation()) : List.of());
+        addTasks();
     }
 
     /**
@@ -82,56 +82,56 @@ final class DetailPage {
      *
      * @param fallback the explanations from the watch, shown until the full list arrives
      */
-    private void troubles(List<Explanation> known) {
-        sight.answers().explained().map(ExplainResponse::getExplanationsList).orElse(known).forEach(this::explain);
+    private void addExplanations(List<Explanation> fallback) {
+        snapshot.details().explanations().map(ExplainResponse::getExplanationsList).orElse(fallback).forEach(this::addExplanation);
     }
 
-    private void explain(Explanation trouble) {
+    private void addExplanation(Explanation explanation) {
         body.add(StyledLine.EMPTY);
-        Look look = switch (trouble.getUrgency()) {
-            case URGENCY_BROKEN -> Look.BAD;
-            case URGENCY_WAITS -> Look.WAITS;
-            case URGENCY_NOTE, URGENCY_UNSPECIFIED, UNRECOGNIZED -> Look.PLAIN;
+        Style style = switch (explanation.getUrgency()) {
+            case URGENCY_BROKEN -> Style.ERROR;
+            case URGENCY_WAITS -> Style.WARNING;
+            case URGENCY_NOTE, URGENCY_UNSPECIFIED, UNRECOGNIZED -> Style.PLAIN;
         };
-        for (String line : ExplanationText.whole(trouble)) {
-            body.addAll(StyledLine.wrapped(line, look, width));
-            look = Look.PLAIN;
+        for (String line : ExplanationText.detailed(explanation)) {
+            body.addAll(StyledLine.wrap(line, style, width));
+            style = Style.PLAIN;
         }
     }
 
-    private void tasks() {
+    private void addTasks() {
         body.add(StyledLine.EMPTY);
-        if (sight.answers().tasks().isEmpty()) {
-            body.add(StyledLine.of("Asking for its tasks …", Look.FAINT));
+        if (snapshot.details().tasks().isEmpty()) {
+            body.add(StyledLine.of("Asking for its tasks …", Style.DIM));
             return;
         }
-        ListTasksResponse listed = sight.answers().tasks().get();
-        List<TaskView> tasks = listed.getTasksList().stream()
+        ListTasksResponse response = snapshot.details().tasks().get();
+        List<TaskView> tasks = response.getTasksList().stream()
                 .filter(task -> task.getCell() != Cell.CELL_UNSPECIFIED)
                 .sorted(Comparator.comparing(DetailPage::name, NaturalOrder::compare))
                 .toList();
-        Map<String, Usage> usage = sight.usage().getTasksList().stream()
+        Map<String, Usage> usage = snapshot.usage().getTasksList().stream()
                 .collect(Collectors.toMap(TaskUsage::getTaskId, TaskUsage::getUsage, (first, _) -> first));
-        StyledLine title = StyledLine.of("Tasks", Look.STRONG).plus(" " + tasks.size(), Look.FAINT);
+        StyledLine title = StyledLine.of("Tasks", Style.BOLD).plus(" " + tasks.size(), Style.DIM);
         int nameWidth = Math.max(title.width(), widest(tasks, DetailPage::name, width / 3));
         int nodeWidth = Math.max("NODE".length(), widest(tasks, TaskView::getNodeName, width / 4));
         body.add(tasks.isEmpty()
                 ? title
-                : title.fit(2 + nameWidth).plus(GAP).plus(StyledLine.of("NODE", Look.FAINT).fit(nodeWidth))
+                : title.fit(2 + nameWidth).plus(GAP).plus(StyledLine.of("NODE", Style.DIM).fit(nodeWidth))
                         .plus(TopText.USAGE_HEADING));
         for (TaskView task : tasks) {
             body.add(TaskGlyphs.of(task.getCell()).plus(" ").plus(StyledLine.of(name(task)).fit(nameWidth)).plus(GAP)
                     .plus(StyledLine.of(task.getNodeName()).fit(nodeWidth))
                     .plus(TopText.columns(Optional.ofNullable(usage.get(task.getTask().getId()))))
-                    .plus(GAP + TaskGlyphs.word(task.getCell()), Look.FAINT));
+                    .plus(GAP + TaskGlyphs.label(task.getCell()), Style.DIM));
         }
-        if (!listed.getNextPageToken().isEmpty()) {
-            body.add(StyledLine.of("There are more: 'mure service ps' and 'mure node ps' list all.", Look.FAINT));
+        if (!response.getNextPageToken().isEmpty()) {
+            body.add(StyledLine.of("There are more: 'mure service ps' and 'mure node ps' list all.", Style.DIM));
         }
     }
 
-    private static int widest(List<TaskView> tasks, Function<TaskView, String> text, int most) {
-        return Math.min(most, tasks.stream().map(text).map(StyledLine::of).mapToInt(StyledLine::width).max().orElse(0));
+    private static int widest(List<TaskView> tasks, Function<TaskView, String> text, int max) {
+        return Math.min(max, tasks.stream().map(text).map(StyledLine::of).mapToInt(StyledLine::width).max().orElse(0));
     }
 
     private static String name(TaskView task) {

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.top;
 
 import com.google.protobuf.Message;
-import dev.mure.cli.command.top.TopSnapshot.Answers;
+import dev.mure.cli.command.top.TopSnapshot.Details;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.CommandException;
 import dev.mure.v1.Consistency;
@@ -25,52 +25,52 @@ import java.util.function.UnaryOperator;
  */
 final class DetailPoller implements AutoCloseable {
 
-    private static final Duration PAUSE = Duration.ofSeconds(3);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
     /** Longer, because a cluster-wide usage query involves every node. */
-    private static final Duration PAUSE_FOR_ALL = Duration.ofSeconds(5);
+    private static final Duration CLUSTER_POLL_INTERVAL = Duration.ofSeconds(5);
     /** Includes task history. */
-    private static final int MOST_TASKS = 5_000;
+    private static final int MAX_TASKS = 5_000;
 
     private final ControlClient client;
-    private final Optional<RowSubject> about;
-    private final Consumer<UnaryOperator<TopSnapshot>> news;
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final Optional<RowSubject> scope;
+    private final Consumer<UnaryOperator<TopSnapshot>> onUpdate;
+    private final CountDownLatch closed = new CountDownLatch(1);
 
     /**
      * Starts polling immediately.
      *
      * @param scope the subject to poll for; empty for the whole cluster
      */
-    static DetailPoller begin(ControlClient client, Optional<RowSubject> about, Consumer<UnaryOperator<TopSnapshot>> news) {
-        DetailPoller inquiry = new DetailPoller(client, about, news);
-        about.filter(subject -> subject.kind() != RowSubject.Kind.CLUSTER).ifPresentOrElse(inquiry::askAbout,
-                () -> inquiry.keepAsking(GetUsageRequest.getDefaultInstance(), GetUsageResponse.getDefaultInstance(),
-                        PAUSE_FOR_ALL, Answers::withUsage));
-        return inquiry;
+    static DetailPoller start(ControlClient client, Optional<RowSubject> scope, Consumer<UnaryOperator<TopSnapshot>> onUpdate) {
+        DetailPoller poller = new DetailPoller(client, scope, onUpdate);
+        scope.filter(subject -> subject.kind() != RowSubject.Kind.CLUSTER).ifPresentOrElse(poller::pollSubject,
+                () -> poller.poll(GetUsageRequest.getDefaultInstance(), GetUsageResponse.getDefaultInstance(),
+                        CLUSTER_POLL_INTERVAL, Details::withUsage));
+        return poller;
     }
 
-    private DetailPoller(ControlClient client, Optional<RowSubject> about, Consumer<UnaryOperator<TopSnapshot>> news) {
+    private DetailPoller(ControlClient client, Optional<RowSubject> scope, Consumer<UnaryOperator<TopSnapshot>> onUpdate) {
         this.client = client;
-        this.about = about;
-        this.news = news;
+        this.scope = scope;
+        this.onUpdate = onUpdate;
     }
 
     /**
      * Sends one query; empty if it fails. Errors are ignored because the watch already reports unreachable managers,
      * and older managers do not support every query.
      */
-    static <R extends Message> Optional<R> ask(ControlClient client, Message request, R empty) {
+    static <R extends Message> Optional<R> tryCall(ControlClient client, Message request, R prototype) {
         try {
-            return Optional.of(client.call(request, empty));
+            return Optional.of(client.call(request, prototype));
         } catch (CommandException e) {
             return Optional.empty();
         }
     }
 
-    private void askAbout(RowSubject subject) {
+    private void pollSubject(RowSubject subject) {
         GetUsageRequest.Builder usage = GetUsageRequest.newBuilder();
         ListTasksRequest.Builder tasks =
-                ListTasksRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).setPageSize(MOST_TASKS);
+                ListTasksRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).setPageSize(MAX_TASKS);
         if (subject.kind() == RowSubject.Kind.NODE) {
             usage.setNode(subject.id());
             tasks.addNodes(subject.id());
@@ -78,22 +78,22 @@ final class DetailPoller implements AutoCloseable {
             usage.setService(subject.id());
             tasks.addServices(subject.id());
         }
-        keepAsking(tasks.build(), ListTasksResponse.getDefaultInstance(), PAUSE, Answers::withTasks);
-        keepAsking(usage.build(), GetUsageResponse.getDefaultInstance(), PAUSE, Answers::withUsage);
-        keepAsking(ExplainRequest.newBuilder().addSubjects(subject.id()).build(), ExplainResponse.getDefaultInstance(),
-                PAUSE, Answers::withExplained);
+        poll(tasks.build(), ListTasksResponse.getDefaultInstance(), POLL_INTERVAL, Details::withTasks);
+        poll(usage.build(), GetUsageResponse.getDefaultInstance(), POLL_INTERVAL, Details::withUsage);
+        poll(ExplainRequest.newBuilder().addSubjects(subject.id()).build(), ExplainResponse.getDefaultInstance(),
+                POLL_INTERVAL, Details::withExplanations);
     }
 
-    private <R extends Message> void keepAsking(Message request, R empty, Duration pause,
-            BiFunction<Answers, Optional<R>, Answers> note) {
+    private <R extends Message> void poll(Message request, R prototype, Duration interval,
+            BiFunction<Details, Optional<R>, Details> merge) {
         Thread.ofPlatform().daemon().name("mure-inquiry").start(() -> {
             try {
                 do {
-                    Optional<R> answer = ask(client, request, empty);
-                    news.accept(sight -> sight.answers().about().equals(about)
-                            ? sight.with(note.apply(sight.answers(), answer))
-                            : sight);
-                } while (!over.await(pause.toMillis(), TimeUnit.MILLISECONDS));
+                    Optional<R> response = tryCall(client, request, prototype);
+                    onUpdate.accept(snapshot -> snapshot.details().subject().equals(scope)
+                            ? snapshot.with(merge.apply(snapshot.details(), response))
+                            : snapshot);
+                } while (!closed.await(interval.toMillis(), TimeUnit.MILLISECONDS));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -102,6 +102,6 @@ final class DetailPoller implements AutoCloseable {
 
     @Override
     public void close() {
-        over.countDown();
+        closed.countDown();
     }
 }

@@ -29,20 +29,20 @@ final class FullScreen implements AutoCloseable {
         if (closed) {
             return;
         }
-        List<String> wanted = lines.stream().map(line -> line.print(coloured)).toList();
+        List<String> rendered = lines.stream().map(line -> line.print(coloured)).toList();
         StringBuilder text = new StringBuilder(entered ? "" : ENTER);
-        for (int row = 0; row < wanted.size(); row++) {
-            if (row >= drawn.size() || !drawn.get(row).equals(wanted.get(row))) {
-                text.append("\033[").append(row + 1).append(";1H").append(wanted.get(row)).append("\033[K");
+        for (int row = 0; row < rendered.size(); row++) {
+            if (row >= drawn.size() || !drawn.get(row).equals(rendered.get(row))) {
+                text.append("\033[").append(row + 1).append(";1H").append(rendered.get(row)).append("\033[K");
             }
         }
         entered = true;
-        drawn = wanted;
+        drawn = rendered;
         out.append(text).flush();
     }
 
     /** Marks the screen content as unknown, so that the next frame is drawn in full. */
-    synchronized void forget() {
+    synchronized void invalidate() {
         drawn = List.of();
     }
 

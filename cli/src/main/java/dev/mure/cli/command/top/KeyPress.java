@@ -17,15 +17,15 @@ record KeyPress(Kind kind, String text) {
     }
 
     /** Matches an escape sequence, or else one character. */
-    private static final Pattern ONE = Pattern.compile("\033\\[[0-?]*+[ -/]*+[@-~]?|\033O[A-Z]|.", Pattern.DOTALL);
+    private static final Pattern KEY_SEQUENCE = Pattern.compile("\033\\[[0-?]*+[ -/]*+[@-~]?|\033O[A-Z]|.", Pattern.DOTALL);
 
     /** Parses terminal input into key presses, skipping unbound control keys and sequences. */
-    static List<KeyPress> parse(String sent) {
-        return ONE.matcher(sent).results().map(MatchResult::group).map(KeyPress::of).flatMap(Optional::stream).toList();
+    static List<KeyPress> parse(String input) {
+        return KEY_SEQUENCE.matcher(input).results().map(MatchResult::group).map(KeyPress::of).flatMap(Optional::stream).toList();
     }
 
-    private static Optional<KeyPress> of(String sent) {
-        Kind kind = switch (sent) {
+    private static Optional<KeyPress> of(String input) {
+        Kind kind = switch (input) {
             case "\033[A", "\033OA" -> Kind.UP;
             case "\033[B", "\033OB" -> Kind.DOWN;
             case "\033[5~" -> Kind.PAGE_UP;
@@ -43,11 +43,11 @@ record KeyPress(Kind kind, String text) {
         if (kind != Kind.TEXT) {
             return Optional.of(new KeyPress(kind, ""));
         }
-        return Character.isISOControl(sent.charAt(0)) ? Optional.empty() : Optional.of(new KeyPress(kind, sent));
+        return Character.isISOControl(input.charAt(0)) ? Optional.empty() : Optional.of(new KeyPress(kind, input));
     }
 
     /** Returns the command bound to this key outside text entry. */
-    Kind meaning() {
+    Kind command() {
         return switch (text) {
             case "k" -> Kind.UP;
             case "j" -> Kind.DOWN;

@@ -23,108 +23,108 @@ import java.util.function.UnaryOperator;
 final class LiveTop {
 
     /** Maximum time between redraws, so that countdowns advance. */
-    private static final Duration TICK = Duration.ofSeconds(1);
-    private static final Duration NEXT_MANAGER = Duration.ofMillis(250);
+    private static final Duration REDRAW_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration RECONNECT_DELAY = Duration.ofMillis(250);
     /** Time to wait for the rest of an escape sequence, to distinguish it from the Esc key. */
-    private static final Duration REST_OF_KEY = Duration.ofMillis(30);
-    private static final int USUAL_ROWS = 24;
+    private static final Duration ESCAPE_TIMEOUT = Duration.ofMillis(30);
+    private static final int DEFAULT_ROWS = 24;
 
     private final BlockingQueue<Runnable> events = new ArrayBlockingQueue<>(256);
     private final ControlClient client;
     private final TimeSource time;
     private final FullScreen screen;
-    private TopSnapshot sight;
-    private ViewState view = ViewState.START;
+    private TopSnapshot snapshot;
+    private ViewState view = ViewState.INITIAL;
     private TerminalSize size;
-    private Optional<DetailPoller> inquiry = Optional.empty();
-    private boolean over;
+    private Optional<DetailPoller> poller = Optional.empty();
+    private boolean quit;
 
-    LiveTop(ControlClient client, TimeSource time, FullScreen screen, TerminalSize size, ClusterPicture first) {
+    LiveTop(ControlClient client, TimeSource time, FullScreen screen, TerminalSize size, WatchedCluster first) {
         this.client = client;
         this.time = time;
         this.screen = screen;
         this.size = size;
-        sight = TopSnapshot.of(first, Duration.ofNanos(time.nanoTime()));
+        snapshot = TopSnapshot.of(first, Duration.ofNanos(time.nanoTime()));
     }
 
     /** Runs until the user quits. */
     void run(ClusterWatch watch, InputStream keys) throws InterruptedException {
-        background("mure-watch", () -> follow(watch));
-        background("mure-keys", () -> read(keys));
+        runInBackground("mure-watch", () -> follow(watch));
+        runInBackground("mure-keys", () -> readKeys(keys));
         Terminal.onResize(changed -> post(() -> {
             size = changed;
-            screen.forget();
+            screen.invalidate();
         }));
         try {
-            while (!over) {
-                inquire();
+            while (!quit) {
+                updatePoller();
                 screen.show(frame().lines());
-                Runnable event = events.poll(TICK.toMillis(), TimeUnit.MILLISECONDS);
-                sight = sight.at(Duration.ofNanos(time.nanoTime()));
-                for (; event != null && !over; event = events.poll()) {
+                Runnable event = events.poll(REDRAW_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+                snapshot = snapshot.at(Duration.ofNanos(time.nanoTime()));
+                for (; event != null && !quit; event = events.poll()) {
                     event.run();
                 }
             }
         } finally {
-            inquiry.ifPresent(DetailPoller::close);
+            poller.ifPresent(DetailPoller::close);
         }
     }
 
     private ScreenFrame frame() {
-        return new ScreenFrame(sight, view, size.getRows() > 0 ? size.getRows() : USUAL_ROWS,
+        return new ScreenFrame(snapshot, view, size.getRows() > 0 ? size.getRows() : DEFAULT_ROWS,
                 size.getColumns() > 0 ? size.getColumns() : Screen.DEFAULT_COLUMNS);
     }
 
     /** Polls details only for the subject that is on the screen. */
-    private void inquire() {
-        Optional<RowSubject> about = view.opened().map(ViewState.Opened::subject);
-        if (inquiry.isEmpty() || !about.equals(sight.answers().about())) {
-            inquiry.ifPresent(DetailPoller::close);
-            sight = sight.with(TopSnapshot.Answers.none(about));
-            inquiry = Optional.of(DetailPoller.begin(client, about, this::tell));
+    private void updatePoller() {
+        Optional<RowSubject> subject = view.opened().map(ViewState.Opened::subject);
+        if (poller.isEmpty() || !subject.equals(snapshot.details().subject())) {
+            poller.ifPresent(DetailPoller::close);
+            snapshot = snapshot.with(TopSnapshot.Details.none(subject));
+            poller = Optional.of(DetailPoller.start(client, subject, this::postUpdate));
         }
     }
 
     private void follow(ClusterWatch watch) {
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                ClusterPicture picture = watch.next();
-                tell(old -> old.heard(picture));
+                WatchedCluster cluster = watch.next();
+                postUpdate(old -> old.withUpdate(cluster));
             } catch (IOException e) {
-                String said = e.getCause() instanceof CommandException failure ? failure.getMessage() : "";
-                tell(old -> old.lost(said));
-                time.pause(NEXT_MANAGER);
+                String reason = e.getCause() instanceof CommandException failure ? failure.getMessage() : "";
+                postUpdate(old -> old.withLostManager(reason));
+                time.sleep(RECONNECT_DELAY);
             }
         }
     }
 
-    private void read(InputStream keys) {
+    private void readKeys(InputStream keys) {
         byte[] bytes = new byte[4_096];
         try {
             for (int count = keys.read(bytes); count > 0; count = keys.read(bytes)) {
                 if (bytes[count - 1] == '\033' || bytes[count - 1] == '[') {
-                    time.pause(REST_OF_KEY);
+                    time.sleep(ESCAPE_TIMEOUT);
                     count += keys.readNBytes(bytes, count, Math.min(keys.available(), bytes.length - count));
                 }
-                KeyPress.parse(new String(bytes, 0, count, StandardCharsets.UTF_8)).forEach(key -> post(() -> press(key)));
+                KeyPress.parse(new String(bytes, 0, count, StandardCharsets.UTF_8)).forEach(key -> post(() -> onKey(key)));
             }
         } catch (IOException e) {
             // The terminal is gone; treat that as end of input.
         }
-        post(() -> over = true);
+        post(() -> quit = true);
     }
 
-    private void press(KeyPress key) {
+    private void onKey(KeyPress key) {
         if (key.kind() == KeyPress.Kind.REDRAW) {
-            screen.forget();
+            screen.invalidate();
         }
-        Optional<ViewState> next = frame().press(key);
-        over = next.isEmpty();
+        Optional<ViewState> next = frame().handleKey(key);
+        quit = next.isEmpty();
         view = next.orElse(view);
     }
 
-    private void tell(UnaryOperator<TopSnapshot> news) {
-        post(() -> sight = news.apply(sight));
+    private void postUpdate(UnaryOperator<TopSnapshot> update) {
+        post(() -> snapshot = update.apply(snapshot));
     }
 
     private void post(Runnable event) {
@@ -139,10 +139,10 @@ final class LiveTop {
      * Runs a task on a daemon thread. An exception there ends the command, and is reported after the terminal has been
      * restored.
      */
-    private void background(String name, Runnable work) {
+    private void runInBackground(String name, Runnable task) {
         Thread.ofPlatform().daemon().name(name).start(() -> {
             try {
-                work.run();
+                task.run();
             } catch (RuntimeException e) {
                 post(() -> {
                     throw e;

@@ -1,6 +1,6 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.cli.command.top.TopPage.Block;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.Explanation;
@@ -24,13 +24,13 @@ import java.util.stream.Stream;
  */
 final class OverviewPage {
 
-    private static final int MOST_CELLS = 24;
-    private static final int MOST_CELLS_THAT_RUN = 12;
+    private static final int MAX_CELLS = 24;
+    private static final int MAX_RUNNING_CELLS = 12;
     /** Minimum column widths, so that the longest group title fits above the names and cells. */
-    private static final int LEAST_NAME = 10;
-    private static final int LEAST_CELLS = 4;
+    private static final int MIN_NAME_WIDTH = 10;
+    private static final int MIN_CELLS_WIDTH = 4;
     /** If fewer columns remain next to the stats, the summary is shown below them. */
-    private static final int LEAST_WORDS = 44;
+    private static final int MIN_SUMMARY_WIDTH = 44;
     private static final String GAP = "  ";
     private static final List<Map.Entry<Group, String>> GROUPS = List.of(Map.entry(Group.GROUP_BROKEN, "Broken"),
             Map.entry(Group.GROUP_WAITS, "Waits for you"), Map.entry(Group.GROUP_ROLLING_OUT, "Rolling out"),
@@ -43,7 +43,7 @@ final class OverviewPage {
      * @param detail the last line of output, or else the next step; for a running service, its image
      */
     private record Row(RowSubject subject, Group group, String name, StyledLine cells, String count, Optional<Usage> usage,
-            String summary, String aside) {}
+            String summary, String detail) {}
 
     private final List<Row> rows;
     private final int width;
@@ -54,8 +54,8 @@ final class OverviewPage {
     private OverviewPage(List<Row> rows, int width) {
         this.rows = rows;
         this.width = width - TopPage.MARGIN;
-        nameWidth = Math.max(LEAST_NAME, Math.min(width / 3, widest(row -> StyledLine.of(row.name()))));
-        cellsWidth = Math.max(LEAST_CELLS, widest(Row::cells));
+        nameWidth = Math.max(MIN_NAME_WIDTH, Math.min(width / 3, widest(row -> StyledLine.of(row.name()))));
+        cellsWidth = Math.max(MIN_CELLS_WIDTH, widest(Row::cells));
         countWidth = widest(row -> StyledLine.of(row.count()));
     }
 
@@ -64,62 +64,62 @@ final class OverviewPage {
      *
      * @param filter shows only the entries whose name, stack or image contains it
      */
-    static TopPage of(TopSnapshot sight, String find, int width) {
-        ClusterPicture picture = sight.picture();
-        Map<String, Usage> usage = sight.usage().getServicesList().stream()
+    static TopPage of(TopSnapshot snapshot, String filter, int width) {
+        WatchedCluster cluster = snapshot.cluster();
+        Map<String, Usage> usage = snapshot.usage().getServicesList().stream()
                 .collect(Collectors.toMap(ServiceUsage::getServiceId, ServiceUsage::getUsage, (first, _) -> first));
         List<Row> rows = new ArrayList<>();
-        picture.cluster().getExplanationsList().stream()
-                .filter(trouble -> find.isEmpty() && trouble.getUrgency() != Urgency.URGENCY_NOTE)
-                .forEach(trouble -> rows.add(row(trouble)));
-        picture.nodes().stream()
-                .filter(node -> find.isEmpty() ? node.getGroup() != Group.GROUP_RUNS : has(find, node.getName()))
+        cluster.summary().getExplanationsList().stream()
+                .filter(explanation -> filter.isEmpty() && explanation.getUrgency() != Urgency.URGENCY_NOTE)
+                .forEach(explanation -> rows.add(row(explanation)));
+        cluster.nodes().stream()
+                .filter(node -> filter.isEmpty() ? node.getGroup() != Group.GROUP_RUNS : matches(filter, node.getName()))
                 .forEach(node -> rows.add(row(node)));
-        picture.services().stream()
-                .filter(service -> has(find, service.getName(), service.getStack(), service.getImage()))
-                .forEach(service -> rows.add(row(service, Optional.ofNullable(usage.get(service.getId())), sight)));
-        return new TopPage(head(sight, width), rows.isEmpty()
-                ? List.of(Block.of(StyledLine.EMPTY, StyledLine.of(find.isEmpty()
+        cluster.services().stream()
+                .filter(service -> matches(filter, service.getName(), service.getStack(), service.getImage()))
+                .forEach(service -> rows.add(row(service, Optional.ofNullable(usage.get(service.getId())), snapshot)));
+        return new TopPage(header(snapshot, width), rows.isEmpty()
+                ? List.of(Block.of(StyledLine.EMPTY, StyledLine.of(filter.isEmpty()
                         ? "'mure service create' or 'mure stack deploy' starts the first."
-                        : "No service or node has that in its name.", Look.FAINT)))
+                        : "No service or node has that in its name.", Style.DIM)))
                 : new OverviewPage(rows, width).blocks());
     }
 
     /** Returns the header, which summarizes the whole cluster. */
-    static List<StyledLine> head(TopSnapshot sight, int width) {
-        ClusterSummary cluster = sight.picture().cluster();
-        List<StyledLine> head = new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster), Look.STRONG)));
-        head.addAll(StyledLine.wrapped(TopText.tasks(cluster) + ' ' + TopText.use(sight.usage()), Look.FAINT, width));
-        return head;
+    static List<StyledLine> header(TopSnapshot snapshot, int width) {
+        ClusterSummary cluster = snapshot.cluster().summary();
+        List<StyledLine> header = new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster), Style.BOLD)));
+        header.addAll(StyledLine.wrap(TopText.tasks(cluster) + ' ' + TopText.usageSummary(snapshot.usage()), Style.DIM, width));
+        return header;
     }
 
-    static boolean has(String find, String... texts) {
-        return Stream.of(texts).anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(find.toLowerCase(Locale.ROOT)));
+    static boolean matches(String filter, String... texts) {
+        return Stream.of(texts).anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(filter.toLowerCase(Locale.ROOT)));
     }
 
-    private static Row row(Explanation ofCluster) {
-        return new Row(new RowSubject(RowSubject.Kind.CLUSTER, ofCluster.getCause()),
-                ofCluster.getUrgency() == Urgency.URGENCY_WAITS ? Group.GROUP_WAITS : Group.GROUP_BROKEN, "cluster",
-                StyledLine.EMPTY, "", Optional.empty(), ofCluster.getSummary(), aside(ofCluster));
+    private static Row row(Explanation explanation) {
+        return new Row(new RowSubject(RowSubject.Kind.CLUSTER, explanation.getCause()),
+                explanation.getUrgency() == Urgency.URGENCY_WAITS ? Group.GROUP_WAITS : Group.GROUP_BROKEN, "cluster",
+                StyledLine.EMPTY, "", Optional.empty(), explanation.getSummary(), detail(explanation));
     }
 
     private static Row row(NodeSummary node) {
-        boolean runs = node.getGroup() == Group.GROUP_RUNS;
-        return new Row(RowSubject.of(node), node.getGroup(), node.getName(), StyledLine.of("node", Look.FAINT), "",
-                Optional.empty(), runs ? "" : node.getExplanation().getSummary(),
-                runs ? TopText.state(node) : aside(node.getExplanation()));
+        boolean running = node.getGroup() == Group.GROUP_RUNS;
+        return new Row(RowSubject.of(node), node.getGroup(), node.getName(), StyledLine.of("node", Style.DIM), "",
+                Optional.empty(), running ? "" : node.getExplanation().getSummary(),
+                running ? TopText.state(node) : detail(node.getExplanation()));
     }
 
-    private static Row row(ServiceSummary service, Optional<Usage> usage, TopSnapshot sight) {
-        boolean runs = service.getGroup() == Group.GROUP_RUNS;
+    private static Row row(ServiceSummary service, Optional<Usage> usage, TopSnapshot snapshot) {
+        boolean running = service.getGroup() == Group.GROUP_RUNS;
         String summary = service.getExplanation().getSummary();
-        String aside = aside(service.getExplanation());
-        if (runs) {
+        String detail = detail(service.getExplanation());
+        if (running) {
             summary = "";
-            aside = TopText.shortImage(service);
+            detail = TopText.shortImage(service);
         } else if (service.getGroup() == Group.GROUP_ROLLING_OUT && service.hasRollout()) {
-            aside = summary.isEmpty()
-                    ? String.join(" · ", TopText.waits(service.getRollout(), sight.clockMillis()))
+            detail = summary.isEmpty()
+                    ? String.join(" · ", TopText.waitReasons(service.getRollout(), snapshot.clockMillis()))
                     : summary;
             summary = TopText.progress(service);
         } else if (summary.isEmpty()) {
@@ -128,12 +128,12 @@ final class OverviewPage {
                     : service.getJob() ? "is at work" : "starts " + TopText.shortImage(service);
         }
         return new Row(RowSubject.of(service), service.getGroup(), service.getName(),
-                TaskGlyphs.of(service.getCells(), runs ? MOST_CELLS_THAT_RUN : MOST_CELLS),
-                TopText.share(service), usage, summary, aside);
+                TaskGlyphs.of(service.getCells(), running ? MAX_RUNNING_CELLS : MAX_CELLS),
+                TopText.replicaCount(service), usage, summary, detail);
     }
 
-    private static String aside(Explanation trouble) {
-        return trouble.getLastOutputCount() > 0 ? "| " + trouble.getLastOutputList().getLast() : trouble.getStep();
+    private static String detail(Explanation explanation) {
+        return explanation.getLastOutputCount() > 0 ? "| " + explanation.getLastOutputList().getLast() : explanation.getStep();
     }
 
     private int widest(Function<Row, StyledLine> part) {
@@ -145,8 +145,8 @@ final class OverviewPage {
         for (Map.Entry<Group, String> group : GROUPS) {
             List<Row> members = rows.stream().filter(row -> groupOf(row) == group.getKey()).toList();
             if (!members.isEmpty()) {
-                StyledLine title = StyledLine.of("● ", TopText.look(group.getKey())).plus(group.getValue(), Look.STRONG)
-                        .plus(" " + members.size(), Look.FAINT);
+                StyledLine title = StyledLine.of("● ", TopText.style(group.getKey())).plus(group.getValue(), Style.BOLD)
+                        .plus(" " + members.size(), Style.DIM);
                 boolean measured = members.stream().anyMatch(row -> row.usage().isPresent());
                 blocks.add(Block.of(StyledLine.EMPTY, measured
                         ? title.fit(TopPage.MARGIN + nameWidth + cellsWidth + countWidth + 2 * GAP.length())
@@ -164,23 +164,23 @@ final class OverviewPage {
     }
 
     private List<StyledLine> lines(Row row) {
-        StyledLine figures = StyledLine.of(row.name(), Look.STRONG).fit(nameWidth).plus(GAP)
+        StyledLine stats = StyledLine.of(row.name(), Style.BOLD).fit(nameWidth).plus(GAP)
                 .plus(row.cells().fit(cellsWidth)).plus(GAP)
-                .plus(StyledLine.of(row.count(), row.group() == Group.GROUP_BROKEN ? Look.BAD : Look.FAINT).right(countWidth))
+                .plus(StyledLine.of(row.count(), row.group() == Group.GROUP_BROKEN ? Style.ERROR : Style.DIM).alignRight(countWidth))
                 .plus(TopText.columns(row.usage())).plus(GAP);
-        StyledLine aside = StyledLine.of(row.aside(), Look.FAINT);
+        StyledLine detail = StyledLine.of(row.detail(), Style.DIM);
         if (row.summary().isEmpty()) {
-            return List.of(figures.plus(aside));
+            return List.of(stats.plus(detail));
         }
-        boolean beside = width - figures.width() >= LEAST_WORDS;
-        StyledLine indent = StyledLine.EMPTY.fit(beside ? figures.width() : GAP.length());
-        List<StyledLine> words = new ArrayList<>(StyledLine.wrapped(row.summary(), Look.PLAIN, width - indent.width()));
-        if (!row.aside().isEmpty()) {
-            words.add(aside);
+        boolean inline = width - stats.width() >= MIN_SUMMARY_WIDTH;
+        StyledLine indent = StyledLine.EMPTY.fit(inline ? stats.width() : GAP.length());
+        List<StyledLine> textLines = new ArrayList<>(StyledLine.wrap(row.summary(), Style.PLAIN, width - indent.width()));
+        if (!row.detail().isEmpty()) {
+            textLines.add(detail);
         }
         List<StyledLine> lines =
-                new ArrayList<>(List.of(beside && !words.isEmpty() ? figures.plus(words.removeFirst()) : figures));
-        words.stream().map(indent::plus).forEach(lines::add);
+                new ArrayList<>(List.of(inline && !textLines.isEmpty() ? stats.plus(textLines.removeFirst()) : stats));
+        textLines.stream().map(indent::plus).forEach(lines::add);
         return lines;
     }
 }

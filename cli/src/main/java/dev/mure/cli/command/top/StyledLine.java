@@ -13,17 +13,17 @@ final class StyledLine {
     static final StyledLine EMPTY = new StyledLine(List.of());
 
     /** Colours indicate state. They come from the terminal's own palette, so that they suit its background. */
-    enum Look {
-        PLAIN(""), STRONG("1"), FAINT("2"), GOOD("32"), OLD("2;32"), WAITS("33"), BAD("31");
+    enum Style {
+        PLAIN(""), BOLD("1"), DIM("2"), OK("32"), OUTDATED("2;32"), WARNING("33"), ERROR("31");
 
         private final String code;
 
-        Look(String code) {
+        Style(String code) {
             this.code = code;
         }
     }
 
-    private record Span(String text, Look look) {}
+    private record Span(String text, Style style) {}
 
     private final List<Span> spans;
 
@@ -32,73 +32,73 @@ final class StyledLine {
     }
 
     static StyledLine of(String text) {
-        return of(text, Look.PLAIN);
+        return of(text, Style.PLAIN);
     }
 
-    static StyledLine of(String text, Look look) {
-        return EMPTY.plus(text, look);
+    static StyledLine of(String text, Style style) {
+        return EMPTY.plus(text, style);
     }
 
     /** Wraps text to the width, at spaces where possible. Leading spaces are repeated on each line. */
-    static List<StyledLine> wrapped(String text, Look look, int width) {
-        String rest = harmless(text).stripTrailing();
+    static List<StyledLine> wrap(String text, Style style, int width) {
+        String rest = sanitize(text).stripTrailing();
         int indent = Math.clamp(width / 2, 0, rest.length() - rest.stripLeading().length());
-        int room = Math.max(2, width - indent);
+        int available = Math.max(2, width - indent);
         List<StyledLine> lines = new ArrayList<>();
         for (rest = rest.stripLeading(); !rest.isEmpty();) {
-            int end = fitting(rest, room);
-            int blank = end == rest.length() ? -1 : rest.lastIndexOf(' ', end);
-            end = blank > 0 ? blank : end;
-            lines.add(of(" ".repeat(indent) + rest.substring(0, end), look));
+            int end = fittingLength(rest, available);
+            int space = end == rest.length() ? -1 : rest.lastIndexOf(' ', end);
+            end = space > 0 ? space : end;
+            lines.add(of(" ".repeat(indent) + rest.substring(0, end), style));
             rest = rest.substring(end).stripLeading();
         }
         return lines;
     }
 
     StyledLine plus(String text) {
-        return plus(text, Look.PLAIN);
+        return plus(text, Style.PLAIN);
     }
 
-    StyledLine plus(String text, Look look) {
-        return text.isEmpty() ? this : plus(new StyledLine(List.of(new Span(harmless(text), look))));
+    StyledLine plus(String text, Style style) {
+        return text.isEmpty() ? this : plus(new StyledLine(List.of(new Span(sanitize(text), style))));
     }
 
-    StyledLine plus(StyledLine more) {
-        return new StyledLine(Stream.concat(spans.stream(), more.spans.stream()).toList());
+    StyledLine plus(StyledLine other) {
+        return new StyledLine(Stream.concat(spans.stream(), other.spans.stream()).toList());
     }
 
     /** Returns this line padded or truncated to exactly the given width. */
     StyledLine fit(int width) {
-        StyledLine cut = cut(width);
-        return cut.plus(" ".repeat(Math.max(0, width - cut.width())));
+        StyledLine truncated = truncate(width);
+        return truncated.plus(" ".repeat(Math.max(0, width - truncated.width())));
     }
 
     /** Returns this line right-aligned in at least the given width. */
-    StyledLine right(int width) {
+    StyledLine alignRight(int width) {
         return of(" ".repeat(Math.max(0, width - width()))).plus(this);
     }
 
     /** Returns this line truncated to at most the given width. */
-    StyledLine cut(int width) {
+    StyledLine truncate(int width) {
         if (width() <= width) {
             return this;
         }
-        StyledLine kept = EMPTY;
+        StyledLine result = EMPTY;
         for (Span span : spans) {
-            int end = fitting(span.text(), width - 1 - kept.width());
-            kept = kept.plus(span.text().substring(0, end), span.look());
+            int end = fittingLength(span.text(), width - 1 - result.width());
+            result = result.plus(span.text().substring(0, end), span.style());
             if (end < span.text().length()) {
-                return width < 1 ? EMPTY : kept.plus(span.text().isBlank() ? "" : "…", span.look());
+                return width < 1 ? EMPTY : result.plus(span.text().isBlank() ? "" : "…", span.style());
             }
         }
-        return kept;
+        return result;
     }
 
     /** Returns this line with its green spans dimmed, for data that may be stale. */
-    StyledLine paled() {
+    StyledLine dimmed() {
         return new StyledLine(spans.stream()
-                .map(span -> span.look() == Look.GOOD || span.look() == Look.OLD
-                        ? new Span(span.text(), Look.FAINT)
+                .map(span -> span.style() == Style.OK || span.style() == Style.OUTDATED
+                        ? new Span(span.text(), Style.DIM)
                         : span)
                 .toList());
     }
@@ -111,19 +111,19 @@ final class StyledLine {
     /** Returns the string to write to the terminal. */
     String print(boolean coloured) {
         return spans.stream()
-                .map(span -> coloured && span.look() != Look.PLAIN
-                        ? "\033[" + span.look().code + 'm' + span.text() + "\033[m"
+                .map(span -> coloured && span.style() != Style.PLAIN
+                        ? "\033[" + span.style().code + 'm' + span.text() + "\033[m"
                         : span.text())
                 .collect(Collectors.joining())
                 .stripTrailing();
     }
 
     /** Returns the number of leading chars of the text that fit into the width. */
-    private static int fitting(String text, int width) {
+    private static int fittingLength(String text, int width) {
         int end = 0;
-        for (int left = width; end < text.length(); end = text.offsetByCodePoints(end, 1)) {
-            left -= columns(text.codePointAt(end));
-            if (left < 0) {
+        for (int remaining = width; end < text.length(); end = text.offsetByCodePoints(end, 1)) {
+            remaining -= columns(text.codePointAt(end));
+            if (remaining < 0) {
                 break;
             }
         }
@@ -131,15 +131,15 @@ final class StyledLine {
     }
 
     /** Replaces control characters, including marks that change the text direction. */
-    private static String harmless(String text) {
-        StringBuilder kept = new StringBuilder(text.length());
-        text.codePoints().forEach(character -> kept.appendCodePoint(switch (Character.getType(character)) {
+    private static String sanitize(String text) {
+        StringBuilder result = new StringBuilder(text.length());
+        text.codePoints().forEach(character -> result.appendCodePoint(switch (Character.getType(character)) {
             case Character.CONTROL -> Character.isWhitespace(character) ? ' ' : '?';
             case Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR -> ' ';
             case Character.FORMAT, Character.SURROGATE -> '?';
             default -> character;
         }));
-        return kept.toString();
+        return result.toString();
     }
 
     private static int columns(int character) {

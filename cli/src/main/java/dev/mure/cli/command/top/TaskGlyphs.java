@@ -1,6 +1,6 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.v1.Cell;
 import dev.mure.v1.Cells;
 import java.util.List;
@@ -13,32 +13,32 @@ import java.util.function.ToIntFunction;
  */
 final class TaskGlyphs {
 
-    private static final int BAR = 12;
+    private static final int BAR_WIDTH = 12;
 
-    private record Kind(Cell cell, String mark, String inBar, Look look, String word, ToIntFunction<Cells> count) {}
+    private record Kind(Cell cell, String glyph, String barGlyph, Style style, String label, ToIntFunction<Cells> count) {}
 
     private static final List<Kind> KINDS = List.of(
-            new Kind(Cell.CELL_RUNS, "■", "█", Look.GOOD, "runs", Cells::getRuns),
-            new Kind(Cell.CELL_COMPLETED, "✓", "✓", Look.GOOD, "completed", Cells::getCompleted),
-            new Kind(Cell.CELL_STARTING, "◧", "▄", Look.GOOD, "starting", Cells::getStarting),
-            new Kind(Cell.CELL_OLDER, "□", "░", Look.OLD, "runs an older revision", Cells::getOlder),
-            new Kind(Cell.CELL_WAITING, "◌", "◌", Look.WAITS, "waits for a node", Cells::getWaiting),
-            new Kind(Cell.CELL_FAILED, "✗", "✗", Look.BAD, "failed", Cells::getFailed),
-            new Kind(Cell.CELL_LOST, "▨", "▨", Look.FAINT, "its node is down", Cells::getLost));
+            new Kind(Cell.CELL_RUNS, "■", "█", Style.OK, "runs", Cells::getRuns),
+            new Kind(Cell.CELL_COMPLETED, "✓", "✓", Style.OK, "completed", Cells::getCompleted),
+            new Kind(Cell.CELL_STARTING, "◧", "▄", Style.OK, "starting", Cells::getStarting),
+            new Kind(Cell.CELL_OLDER, "□", "░", Style.OUTDATED, "runs an older revision", Cells::getOlder),
+            new Kind(Cell.CELL_WAITING, "◌", "◌", Style.WARNING, "waits for a node", Cells::getWaiting),
+            new Kind(Cell.CELL_FAILED, "✗", "✗", Style.ERROR, "failed", Cells::getFailed),
+            new Kind(Cell.CELL_LOST, "▨", "▨", Style.DIM, "its node is down", Cells::getLost));
 
     private TaskGlyphs() {}
 
     static StyledLine of(Cell cell) {
-        return kind(cell).map(kind -> StyledLine.of(kind.mark(), kind.look())).orElseGet(() -> StyledLine.of("?"));
+        return kind(cell).map(kind -> StyledLine.of(kind.glyph(), kind.style())).orElseGet(() -> StyledLine.of("?"));
     }
 
-    static String word(Cell cell) {
-        return kind(cell).map(Kind::word).orElse("");
+    static String label(Cell cell) {
+        return kind(cell).map(Kind::label).orElse("");
     }
 
     /** Returns one glyph per task, or a proportional bar if there are more than {@code max} tasks. */
-    static StyledLine of(Cells cells, int most) {
-        return cells.getEachCount() == count(cells) && count(cells) <= most
+    static StyledLine of(Cells cells, int max) {
+        return cells.getEachCount() == count(cells) && count(cells) <= max
                 ? cells.getEachList().stream().map(TaskGlyphs::of).reduce(StyledLine.EMPTY, StyledLine::plus)
                 : bar(cells);
     }
@@ -49,8 +49,8 @@ final class TaskGlyphs {
 
     /** Returns the legend for the kinds that are present. */
     static StyledLine legend(Cells cells) {
-        return present(cells).stream()
-                .map(kind -> of(kind.cell()).plus(" " + kind.word() + "  ", Look.FAINT))
+        return presentKinds(cells).stream()
+                .map(kind -> of(kind.cell()).plus(" " + kind.label() + "  ", Style.DIM))
                 .reduce(StyledLine.EMPTY, StyledLine::plus);
     }
 
@@ -59,21 +59,21 @@ final class TaskGlyphs {
      * task in a thousand stays visible.
      */
     private static StyledLine bar(Cells cells) {
-        List<Kind> present = present(cells);
-        int shared = BAR - present.size();
+        List<Kind> present = presentKinds(cells);
+        int shared = BAR_WIDTH - present.size();
         long counted = 0;
-        long given = 0;
+        long allotted = 0;
         StyledLine bar = StyledLine.EMPTY;
         for (Kind kind : present) {
             counted += kind.count().applyAsInt(cells);
             long due = Math.round((double) shared * counted / count(cells));
-            bar = bar.plus(kind.inBar().repeat((int) (1 + due - given)), kind.look());
-            given = due;
+            bar = bar.plus(kind.barGlyph().repeat((int) (1 + due - allotted)), kind.style());
+            allotted = due;
         }
         return bar;
     }
 
-    private static List<Kind> present(Cells cells) {
+    private static List<Kind> presentKinds(Cells cells) {
         return KINDS.stream().filter(kind -> kind.count().applyAsInt(cells) > 0).toList();
     }
 

@@ -32,21 +32,21 @@ public final class TopCommand implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        invocation.flags().noArguments();
+        invocation.flags().requireNoArguments();
         CliEnvironment environment = invocation.environment();
-        boolean capable = environment.screen().isTerminal() && !"dumb".equals(environment.variable("TERM"));
-        boolean coloured = capable && environment.variable("NO_COLOR") == null;
+        boolean smartTerminal = environment.screen().isTerminal() && !"dumb".equals(environment.variable("TERM"));
+        boolean coloured = smartTerminal && environment.variable("NO_COLOR") == null;
         ClusterWatch watch = new ClusterWatch(invocation.client());
-        ClusterPicture first = watch.first();
+        WatchedCluster first = watch.first();
         Optional<Terminal> terminal =
-                capable && !invocation.flags().isSet("--once") ? Terminal.takeOver() : Optional.empty();
+                smartTerminal && !invocation.flags().isSet("--once") ? Terminal.enterRawMode() : Optional.empty();
         if (terminal.isEmpty()) {
             watch.close();
-            once(invocation, first, coloured);
+            printOnce(invocation, first, coloured);
             return ExitCode.OK;
         }
         FullScreen screen = new FullScreen(terminal.get(), invocation.out(), coloured);
-        try (InterruptHooks.Registration _ = environment.interrupts().before(screen::close); screen) {
+        try (InterruptHooks.Registration _ = environment.interrupts().register(screen::close); screen) {
             new LiveTop(invocation.client(), environment.time(), screen, terminal.get().size(), first)
                     .run(watch, invocation.in());
         } catch (InterruptedException e) {
@@ -55,12 +55,12 @@ public final class TopCommand implements Command {
         return ExitCode.OK;
     }
 
-    private static void once(Invocation invocation, ClusterPicture picture, boolean coloured) {
+    private static void printOnce(Invocation invocation, WatchedCluster cluster, boolean coloured) {
         Screen screen = invocation.environment().screen();
-        TopSnapshot sight = TopSnapshot.of(picture, Duration.ZERO);
-        sight = sight.with(sight.answers().withUsage(DetailPoller.ask(invocation.client(),
+        TopSnapshot snapshot = TopSnapshot.of(cluster, Duration.ZERO);
+        snapshot = snapshot.with(snapshot.details().withUsage(DetailPoller.tryCall(invocation.client(),
                 GetUsageRequest.getDefaultInstance(), GetUsageResponse.getDefaultInstance())));
-        for (StyledLine line : ScreenFrame.whole(sight, screen.isTerminal() ? screen.columns() : WIDTH_WITHOUT_TERMINAL)) {
+        for (StyledLine line : ScreenFrame.renderAll(snapshot, screen.isTerminal() ? screen.columns() : WIDTH_WITHOUT_TERMINAL)) {
             invocation.out().append(line.print(coloured)).append('\n');
         }
     }

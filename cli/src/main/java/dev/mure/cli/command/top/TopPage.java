@@ -10,7 +10,7 @@ import java.util.Optional;
  * @param header the fixed lines at the top
  * @param body the scrolling blocks
  */
-record TopPage(List<StyledLine> head, List<Block> body) {
+record TopPage(List<StyledLine> header, List<Block> body) {
 
     /**
      * A group of lines.
@@ -26,17 +26,17 @@ record TopPage(List<StyledLine> head, List<Block> body) {
     }
 
     /** The position of a row: from its first line (inclusive) to the line after its last. */
-    record Place(RowSubject subject, int from, int to) {}
+    record RowPosition(RowSubject subject, int from, int to) {}
 
     private static final String INDENT = "  ";
     static final int MARGIN = 2;
 
-    List<Place> rows() {
-        List<Place> rows = new ArrayList<>();
+    List<RowPosition> rows() {
+        List<RowPosition> rows = new ArrayList<>();
         int line = 0;
         for (Block block : body) {
             if (block.subject().isPresent()) {
-                rows.add(new Place(block.subject().get(), line, line + block.lines().size()));
+                rows.add(new RowPosition(block.subject().get(), line, line + block.lines().size()));
             }
             line += block.lines().size();
         }
@@ -48,12 +48,12 @@ record TopPage(List<StyledLine> head, List<Block> body) {
     }
 
     /** Returns the body, with a marker at the selected row. */
-    List<StyledLine> lines(Optional<RowSubject> chosen) {
+    List<StyledLine> lines(Optional<RowSubject> selected) {
         List<StyledLine> lines = new ArrayList<>();
         for (Block block : body) {
             StyledLine margin = StyledLine.EMPTY;
             if (block.subject().isPresent()) {
-                margin = block.subject().equals(chosen) ? StyledLine.of("▌ ", StyledLine.Look.STRONG) : StyledLine.of(INDENT);
+                margin = block.subject().equals(selected) ? StyledLine.of("▌ ", StyledLine.Style.BOLD) : StyledLine.of(INDENT);
             }
             block.lines().stream().map(margin::plus).forEach(lines::add);
         }

@@ -9,10 +9,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /** All data known to {@code mure top} at one moment. Times are from a monotonic clock. */
-record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Duration now) {
+record TopSnapshot(WatchedCluster cluster, Connection connection, Details details, Duration now) {
 
     /** Outages shorter than this are not shown, because a failover and an election complete within it. */
-    private static final Duration UNMENTIONED = Duration.ofSeconds(2);
+    private static final Duration WARNING_DELAY = Duration.ofSeconds(2);
 
     /**
      * The state of the connection to the managers.
@@ -22,50 +22,50 @@ record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Dur
      * @param reason the error from the last manager that was reachable but did not serve; empty if none
      * @param staleSince the time since which the responding managers have had no leader
      */
-    record Contact(Duration heard, Optional<Duration> lost, String why, Optional<Duration> stale) {}
+    record Connection(Duration receivedAt, Optional<Duration> lostSince, String reason, Optional<Duration> staleSince) {}
 
     /**
      * The responses polled in addition to the watch, for the opened subject or for the whole cluster. Each is empty
      * until it arrives, and after its query fails.
      */
-    record Answers(Optional<RowSubject> about, Optional<GetUsageResponse> usage, Optional<ListTasksResponse> tasks,
-            Optional<ExplainResponse> explained) {
+    record Details(Optional<RowSubject> subject, Optional<GetUsageResponse> usage, Optional<ListTasksResponse> tasks,
+            Optional<ExplainResponse> explanations) {
 
-        static Answers none(Optional<RowSubject> about) {
-            return new Answers(about, Optional.empty(), Optional.empty(), Optional.empty());
+        static Details none(Optional<RowSubject> subject) {
+            return new Details(subject, Optional.empty(), Optional.empty(), Optional.empty());
         }
 
-        Answers withUsage(Optional<GetUsageResponse> answer) {
-            return new Answers(about, answer, tasks, explained);
+        Details withUsage(Optional<GetUsageResponse> response) {
+            return new Details(subject, response, tasks, explanations);
         }
 
-        Answers withTasks(Optional<ListTasksResponse> answer) {
-            return new Answers(about, usage, answer, explained);
+        Details withTasks(Optional<ListTasksResponse> response) {
+            return new Details(subject, usage, response, explanations);
         }
 
-        Answers withExplained(Optional<ExplainResponse> answer) {
-            return new Answers(about, usage, tasks, answer);
+        Details withExplanations(Optional<ExplainResponse> response) {
+            return new Details(subject, usage, tasks, response);
         }
     }
 
     /** Creates the first snapshot. Staleness that exists from the start is shown immediately. */
-    static TopSnapshot of(ClusterPicture picture, Duration now) {
-        return new TopSnapshot(picture,
-                new Contact(now, Optional.empty(), "", picture.staleness().map(_ -> now.minus(UNMENTIONED))),
-                Answers.none(Optional.empty()), now);
+    static TopSnapshot of(WatchedCluster cluster, Duration now) {
+        return new TopSnapshot(cluster,
+                new Connection(now, Optional.empty(), "", cluster.staleness().map(_ -> now.minus(WARNING_DELAY))),
+                Details.none(Optional.empty()), now);
     }
 
     TopSnapshot at(Duration time) {
-        return new TopSnapshot(picture, contact, answers, time);
+        return new TopSnapshot(cluster, connection, details, time);
     }
 
-    TopSnapshot with(Answers others) {
-        return new TopSnapshot(picture, contact, others, now);
+    TopSnapshot with(Details newDetails) {
+        return new TopSnapshot(cluster, connection, newDetails, now);
     }
 
-    TopSnapshot heard(ClusterPicture news) {
-        return new TopSnapshot(news,
-                new Contact(now, Optional.empty(), "", news.staleness().map(_ -> contact.stale().orElse(now))), answers,
+    TopSnapshot withUpdate(WatchedCluster update) {
+        return new TopSnapshot(update,
+                new Connection(now, Optional.empty(), "", update.staleness().map(_ -> connection.staleSince().orElse(now))), details,
                 now);
     }
 
@@ -75,37 +75,37 @@ record TopSnapshot(ClusterPicture picture, Contact contact, Answers answers, Dur
      * @param error the manager's error; empty if it was unreachable, which does not replace an earlier error from a
      *     live manager
      */
-    TopSnapshot lost(String said) {
-        return new TopSnapshot(picture, new Contact(contact.heard(), contact.lost().or(() -> Optional.of(now)),
-                said.isEmpty() ? contact.why() : said, contact.stale()), answers, now);
+    TopSnapshot withLostManager(String error) {
+        return new TopSnapshot(cluster, new Connection(connection.receivedAt(), connection.lostSince().or(() -> Optional.of(now)),
+                error.isEmpty() ? connection.reason() : error, connection.staleSince()), details, now);
     }
 
     /** Returns a warning if the data may be stale. */
-    Optional<String> doubt() {
-        if (contact.lost().filter(this::isLongAgo).isPresent()) {
-            return Optional.of("The picture is " + GoDuration.print(age().truncatedTo(ChronoUnit.SECONDS)) + " old: "
-                    + (contact.why().isEmpty() ? "no manager answers" : contact.why()));
+    Optional<String> stalenessWarning() {
+        if (connection.lostSince().filter(this::isPastWarningDelay).isPresent()) {
+            return Optional.of("The picture is " + GoDuration.format(age().truncatedTo(ChronoUnit.SECONDS)) + " old: "
+                    + (connection.reason().isEmpty() ? "no manager answers" : connection.reason()));
         }
-        return contact.stale().filter(this::isLongAgo).flatMap(_ -> picture.staleness())
+        return connection.staleSince().filter(this::isPastWarningDelay).flatMap(_ -> cluster.staleness())
                 .map(staleness -> "The picture may be out of date: "
                         + (staleness.getReason().isEmpty() ? "no manager leads" : staleness.getReason()));
     }
 
     /** Returns the state clock, extrapolated from the last update. */
     long clockMillis() {
-        return picture.clockMillis() + age().toMillis();
+        return cluster.clockMillis() + age().toMillis();
     }
 
     /** Returns the resource usage of tasks; an empty response while it is unknown. */
     GetUsageResponse usage() {
-        return answers.usage().orElseGet(GetUsageResponse::getDefaultInstance);
+        return details.usage().orElseGet(GetUsageResponse::getDefaultInstance);
     }
 
     private Duration age() {
-        return now.minus(contact.heard());
+        return now.minus(connection.receivedAt());
     }
 
-    private boolean isLongAgo(Duration time) {
-        return now.minus(time).compareTo(UNMENTIONED) >= 0;
+    private boolean isPastWarningDelay(Duration time) {
+        return now.minus(time).compareTo(WARNING_DELAY) >= 0;
     }
 }

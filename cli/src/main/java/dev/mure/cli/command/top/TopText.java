@@ -1,6 +1,6 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.command.top.StyledLine.Look;
+import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.GetUsageResponse;
@@ -25,7 +25,7 @@ final class TopText {
 
     private static final int MEMORY_COLUMNS = 9;
     private static final int CPU_COLUMNS = 7;
-    static final StyledLine USAGE_HEADING = columns("MEMORY", "CPU", Look.FAINT);
+    static final StyledLine USAGE_HEADING = columns("MEMORY", "CPU", Style.DIM);
 
     private static final double NANOS = 1e9;
     private static final double MIB = 1 << 20;
@@ -66,7 +66,7 @@ final class TopText {
      * Summarizes resource usage, for example {@code In use: 212 MiB, 0.30 CPU, without w4 (it is down).} Empty if there
      * is no data.
      */
-    static String use(GetUsageResponse usage) {
+    static String usageSummary(GetUsageResponse usage) {
         List<UnmeasuredNode> missing = usage.getUnmeasuredList();
         String without = missing.isEmpty()
                 ? ""
@@ -81,20 +81,20 @@ final class TopText {
 
     /** Returns the columns below {@link #USAGE_HEADING}. Unmeasured values are blank, not 0. */
     static StyledLine columns(Optional<Usage> usage) {
-        return columns(usage.map(known -> memory(known.getMemoryBytes())).orElse(""),
-                usage.map(known -> cpu(known.getNanoCpus())).orElse(""), Look.PLAIN);
+        return columns(usage.map(measured -> memory(measured.getMemoryBytes())).orElse(""),
+                usage.map(measured -> cpu(measured.getNanoCpus())).orElse(""), Style.PLAIN);
     }
 
-    private static StyledLine columns(String memory, String cpu, Look look) {
-        return StyledLine.of(memory, look).right(MEMORY_COLUMNS).plus(StyledLine.of(cpu, look).right(CPU_COLUMNS));
+    private static StyledLine columns(String memory, String cpu, Style style) {
+        return StyledLine.of(memory, style).alignRight(MEMORY_COLUMNS).plus(StyledLine.of(cpu, style).alignRight(CPU_COLUMNS));
     }
 
     /** Summarizes a node's reservations, for example {@code 8.6 of 24 GiB, 1.1 of 2 CPU}. */
-    static String setAside(NodeSummary node) {
-        ResourceAmounts taken = node.getReserved();
-        ResourceAmounts all = node.getCapacity();
-        return rough(taken.getMemoryBytes() / GIB) + " of " + rough(all.getMemoryBytes() / GIB) + " GiB, "
-                + rough(taken.getNanoCpus() / NANOS) + " of " + rough(all.getNanoCpus() / NANOS) + " CPU";
+    static String reservations(NodeSummary node) {
+        ResourceAmounts reserved = node.getReserved();
+        ResourceAmounts capacity = node.getCapacity();
+        return formatRounded(reserved.getMemoryBytes() / GIB) + " of " + formatRounded(capacity.getMemoryBytes() / GIB) + " GiB, "
+                + formatRounded(reserved.getNanoCpus() / NANOS) + " of " + formatRounded(capacity.getNanoCpus() / NANOS) + " CPU";
     }
 
     static String state(NodeSummary node) {
@@ -110,7 +110,7 @@ final class TopText {
     }
 
     /** Returns running and desired slots, such as {@code 3/4}; for a job, completed slots instead of running ones. */
-    static String share(ServiceSummary service) {
+    static String replicaCount(ServiceSummary service) {
         return (service.getJob() ? service.getCells().getCompleted() : service.getRunning()) + "/"
                 + service.getDesired();
     }
@@ -123,27 +123,27 @@ final class TopText {
     /** Summarizes a rollout, for example {@code 6 of 12 slots run web:1.10.0, about 2 min left}. */
     static String progress(ServiceSummary service) {
         RolloutSummary rollout = service.getRollout();
-        boolean back = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
+        boolean rollingBack = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
-        return (back ? "going back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot") + " run "
+        return (rollingBack ? "going back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot") + " run "
                 + shortImage(service)
-                + (rollout.hasEstimate() ? ", " + about(rollout.getEstimate().getSeconds()) + " left" : "");
+                + (rollout.hasEstimate() ? ", " + formatEstimate(rollout.getEstimate().getSeconds()) + " left" : "");
     }
 
     /** Returns the reasons why a rollout is waiting, with countdowns from the given state clock. */
-    static List<String> waits(RolloutSummary rollout, long clockMillis) {
+    static List<String> waitReasons(RolloutSummary rollout, long clockMillis) {
         return rollout.getWaitsList().stream().map(wait -> {
             long seconds = Math.ceilDiv(wait.getUntilClockMillis() - clockMillis, 1_000);
             return wait.getWords()
-                    + (seconds > 0 ? ": " + GoDuration.print(Duration.ofSeconds(seconds)) + " left" : "");
+                    + (seconds > 0 ? ": " + GoDuration.format(Duration.ofSeconds(seconds)) + " left" : "");
         }).toList();
     }
 
-    static Look look(Group group) {
+    static Style style(Group group) {
         return switch (group) {
-            case GROUP_BROKEN -> Look.BAD;
-            case GROUP_WAITS -> Look.WAITS;
-            case GROUP_ROLLING_OUT, GROUP_RUNS, GROUP_UNSPECIFIED, UNRECOGNIZED -> Look.GOOD;
+            case GROUP_BROKEN -> Style.ERROR;
+            case GROUP_WAITS -> Style.WARNING;
+            case GROUP_ROLLING_OUT, GROUP_RUNS, GROUP_UNSPECIFIED, UNRECOGNIZED -> Style.OK;
         };
     }
 
@@ -152,7 +152,7 @@ final class TopText {
     }
 
     /** Formats an estimate coarsely, so that it implies no false precision. */
-    private static String about(long seconds) {
+    private static String formatEstimate(long seconds) {
         if (seconds < 90) {
             return "about " + Math.max(5, Math.round(seconds / 5.0) * 5) + " s";
         }
@@ -161,7 +161,7 @@ final class TopText {
     }
 
     private static String memory(long bytes) {
-        return bytes < 1_000 * MIB ? rough(bytes / MIB) + " MiB" : rough(bytes / GIB) + " GiB";
+        return bytes < 1_000 * MIB ? formatRounded(bytes / MIB) + " MiB" : formatRounded(bytes / GIB) + " GiB";
     }
 
     private static String cpu(long nanoCpus) {
@@ -169,7 +169,7 @@ final class TopText {
     }
 
     /** Rounds to one decimal below ten, otherwise to a whole number. */
-    private static String rough(double value) {
+    private static String formatRounded(double value) {
         return BigDecimal.valueOf(value).setScale(value < 10 ? 1 : 0, RoundingMode.HALF_UP).stripTrailingZeros()
                 .toPlainString();
     }

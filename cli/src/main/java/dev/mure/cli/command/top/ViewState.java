@@ -13,11 +13,11 @@ import java.util.Optional;
  * @param top the first visible line of the list
  * @param opened the detail page shown instead of the list
  */
-record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject> chosen, int top, Optional<Opened> opened) {
+record ViewState(boolean showsNodes, String filter, boolean typing, Optional<RowSubject> selected, int top, Optional<Opened> opened) {
 
-    static final ViewState START = list(false, "", false);
+    static final ViewState INITIAL = list(false, "", false);
 
-    private static final int LONGEST_FIND = 100;
+    private static final int MAX_FILTER_LENGTH = 100;
 
     /**
      * An opened detail page.
@@ -26,15 +26,15 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
      */
     record Opened(RowSubject subject, int top) {}
 
-    private static ViewState list(boolean nodes, String find, boolean typing) {
-        return new ViewState(nodes, find, typing, Optional.empty(), 0, Optional.empty());
+    private static ViewState list(boolean showsNodes, String filter, boolean typing) {
+        return new ViewState(showsNodes, filter, typing, Optional.empty(), 0, Optional.empty());
     }
 
-    TopPage page(TopSnapshot sight, int width) {
+    TopPage page(TopSnapshot snapshot, int width) {
         if (opened.isPresent()) {
-            return DetailPage.of(sight, opened.get().subject(), width);
+            return DetailPage.of(snapshot, opened.get().subject(), width);
         }
-        return nodes ? NodesPage.of(sight, find, width) : OverviewPage.of(sight, find, width);
+        return showsNodes ? NodesPage.of(snapshot, filter, width) : OverviewPage.of(snapshot, filter, width);
     }
 
     /**
@@ -42,65 +42,65 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
      *
      * @param height the number of visible body lines
      */
-    Optional<ViewState> press(KeyPress key, TopPage page, int height) {
-        KeyPress.Kind meaning = typing ? key.kind() : key.meaning();
-        if (meaning == KeyPress.Kind.INTERRUPT) {
+    Optional<ViewState> handleKey(KeyPress key, TopPage page, int height) {
+        KeyPress.Kind command = typing ? key.kind() : key.command();
+        if (command == KeyPress.Kind.INTERRUPT) {
             return Optional.empty();
         }
-        return Optional.of(switch (meaning) {
-            case TEXT -> typed(key.text());
-            case ERASE -> typing && !find.isEmpty()
-                    ? list(nodes, find.substring(0, find.offsetByCodePoints(find.length(), -1)), true)
+        return Optional.of(switch (command) {
+            case TEXT -> handleText(key.text());
+            case ERASE -> typing && !filter.isEmpty()
+                    ? list(showsNodes, filter.substring(0, filter.offsetByCodePoints(filter.length(), -1)), true)
                     : this;
-            case UP -> moved(-1, page, height);
-            case DOWN -> moved(1, page, height);
-            case PAGE_UP -> moved(-height, page, height);
-            case PAGE_DOWN -> moved(height, page, height);
-            case HOME -> moved(-page.height(), page, height);
-            case END -> moved(page.height(), page, height);
-            case OPEN -> row(page).map(row -> new ViewState(nodes, find, false, Optional.of(row.subject()), top,
+            case UP -> move(-1, page, height);
+            case DOWN -> move(1, page, height);
+            case PAGE_UP -> move(-height, page, height);
+            case PAGE_DOWN -> move(height, page, height);
+            case HOME -> move(-page.height(), page, height);
+            case END -> move(page.height(), page, height);
+            case OPEN -> selectedRow(page).map(row -> new ViewState(showsNodes, filter, false, Optional.of(row.subject()), top,
                     Optional.of(new Opened(row.subject(), 0)))).orElse(this);
             case BACK -> back();
-            case TAB -> list(opened.isPresent() || !nodes, "", false);
+            case TAB -> list(opened.isPresent() || !showsNodes, "", false);
             case REDRAW, INTERRUPT -> this;
         });
     }
 
-    private ViewState typed(String text) {
+    private ViewState handleText(String text) {
         if (typing) {
-            return find.length() < LONGEST_FIND ? list(nodes, find + text, true) : this;
+            return filter.length() < MAX_FILTER_LENGTH ? list(showsNodes, filter + text, true) : this;
         }
-        return text.equals("/") ? list(nodes, "", true) : this;
+        return text.equals("/") ? list(showsNodes, "", true) : this;
     }
 
     private ViewState back() {
         if (opened.isPresent()) {
-            return new ViewState(nodes, find, false, chosen, top, Optional.empty());
+            return new ViewState(showsNodes, filter, false, selected, top, Optional.empty());
         }
-        return typing || !find.isEmpty() ? new ViewState(nodes, "", false, chosen, 0, opened) : START;
+        return typing || !filter.isEmpty() ? new ViewState(showsNodes, "", false, selected, 0, opened) : INITIAL;
     }
 
     /** Moves by the given number of lines; in a list, by at least one row. */
-    private ViewState moved(int lines, TopPage page, int height) {
+    private ViewState move(int lines, TopPage page, int height) {
         if (opened.isPresent()) {
-            int most = Math.max(0, page.height() - height);
-            return new ViewState(nodes, find, typing, chosen, top, opened
-                    .map(open -> new Opened(open.subject(), Math.clamp(firstSeen(page, height) + lines, 0, most))));
+            int maxTop = Math.max(0, page.height() - height);
+            return new ViewState(showsNodes, filter, typing, selected, top, opened
+                    .map(open -> new Opened(open.subject(), Math.clamp(firstVisibleLine(page, height) + lines, 0, maxTop))));
         }
-        List<TopPage.Place> rows = page.rows();
-        return row(page).map(here -> {
-            TopPage.Place there = lines > 0
-                    ? rows.stream().filter(row -> row.from() >= here.from() + lines).findFirst().orElse(rows.getLast())
-                    : rows.reversed().stream().filter(row -> row.from() <= here.from() + lines).findFirst()
+        List<TopPage.RowPosition> rows = page.rows();
+        return selectedRow(page).map(current -> {
+            TopPage.RowPosition target = lines > 0
+                    ? rows.stream().filter(row -> row.from() >= current.from() + lines).findFirst().orElse(rows.getLast())
+                    : rows.reversed().stream().filter(row -> row.from() <= current.from() + lines).findFirst()
                             .orElse(rows.getFirst());
-            return new ViewState(nodes, find, typing, Optional.of(there.subject()), firstSeen(page, height), opened);
+            return new ViewState(showsNodes, filter, typing, Optional.of(target.subject()), firstVisibleLine(page, height), opened);
         }).orElse(this);
     }
 
     /** Returns the selected row, or the first visible row if the selected one no longer exists. */
-    Optional<TopPage.Place> row(TopPage page) {
-        List<TopPage.Place> rows = page.rows();
-        return rows.stream().filter(row -> chosen.equals(Optional.of(row.subject()))).findFirst()
+    Optional<TopPage.RowPosition> selectedRow(TopPage page) {
+        List<TopPage.RowPosition> rows = page.rows();
+        return rows.stream().filter(row -> selected.equals(Optional.of(row.subject()))).findFirst()
                 .or(() -> rows.stream().filter(row -> row.from() >= top).findFirst())
                 .or(() -> rows.reversed().stream().findFirst());
     }
@@ -109,11 +109,11 @@ record ViewState(boolean nodes, String find, boolean typing, Optional<RowSubject
      * Returns the first visible line. Scrolls only as far as needed to show the selected row; for the first and last
      * rows, also shows the lines before and after them.
      */
-    int firstSeen(TopPage page, int height) {
+    int firstVisibleLine(TopPage page, int height) {
         int first = opened.map(Opened::top).orElse(top);
-        Optional<TopPage.Place> row = row(page);
+        Optional<TopPage.RowPosition> row = selectedRow(page);
         if (row.isPresent()) {
-            List<TopPage.Place> rows = page.rows();
+            List<TopPage.RowPosition> rows = page.rows();
             int from = row.get().equals(rows.getFirst()) ? 0 : row.get().from();
             int to = row.get().equals(rows.getLast()) ? page.height() : row.get().to();
             first = Math.min(Math.max(Math.min(first, from), to - height), row.get().from());

@@ -22,7 +22,7 @@ final class ControlProxy {
      * Maximum idle time of a stream, needed because a peer that vanishes sends no notice. The page reopens a log stream
      * that times out.
      */
-    private static final Duration SILENCE = Duration.ofMinutes(1);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
 
     private final ControlClient client;
 
@@ -41,13 +41,13 @@ final class ControlProxy {
         }
         byte[] body = exchange.body();
         if (!method.isServerStreaming()) {
-            exchange.answer(client.passOn(method, body));
+            exchange.respond(client.passOn(method, body));
             return;
         }
         byte[] request = Arrays.copyOfRange(body, Math.min(PREFIX_BYTES, body.length), body.length);
         // Only the page can detect that its manager is unresponsive or partitioned from the others.
-        int first = exchange.parameters("elsewhere").isEmpty() ? 0 : 1;
-        try (MessageStream<ByteString> stream = open(method.getName(), request, first)) {
+        int firstAttempt = exchange.parameters("elsewhere").isEmpty() ? 0 : 1;
+        try (MessageStream<ByteString> stream = open(method.getName(), request, firstAttempt)) {
             exchange.stream(() -> next(stream), stream);
         }
     }
@@ -64,28 +64,28 @@ final class ControlProxy {
         }
     }
 
-    private MessageStream<ByteString> open(String method, byte[] request, int first) {
-        String trouble = "none answers";
-        boolean said = false;
-        for (int tries = first; tries < first + client.managerCount(); tries++) {
+    private MessageStream<ByteString> open(String method, byte[] request, int firstAttempt) {
+        String error = "none answers";
+        boolean anyResponded = false;
+        for (int attempt = firstAttempt; attempt < firstAttempt + client.managerCount(); attempt++) {
             try {
-                return client.streams().passOn(method, request, tries);
+                return client.streams().passOn(method, request, attempt);
             } catch (IOException e) {
                 // Prefer the error from a live manager to the connection error from a dead one.
-                boolean answered = e.getCause() instanceof ControlException;
-                if (answered || (!said && client.managerCount() == 1)) {
-                    trouble = String.valueOf(e.getMessage());
+                boolean responded = e.getCause() instanceof ControlException;
+                if (responded || (!anyResponded && client.managerCount() == 1)) {
+                    error = String.valueOf(e.getMessage());
                 }
-                said |= answered;
+                anyResponded |= responded;
             }
         }
         throw new ControlException(Code.UNAVAILABLE,
-                said ? trouble : "cannot reach a manager at " + client.addresses() + ": " + trouble);
+                anyResponded ? error : "cannot reach a manager at " + client.addresses() + ": " + error);
     }
 
     private static byte @Nullable [] next(MessageStream<ByteString> stream) {
         try {
-            ByteString message = stream.next(SILENCE);
+            ByteString message = stream.next(IDLE_TIMEOUT);
             return message == null ? null : message.toByteArray();
         } catch (IOException e) {
             throw new ControlException(Code.UNAVAILABLE, e.getCause() instanceof ControlException

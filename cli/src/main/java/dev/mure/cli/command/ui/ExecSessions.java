@@ -31,7 +31,7 @@ final class ExecSessions {
     static final String PATH = "/shell/";
 
     private final ControlClient client;
-    private final Map<String, DuplexStream<TaskOutput>> running = new ConcurrentHashMap<>();
+    private final Map<String, DuplexStream<TaskOutput>> sessions = new ConcurrentHashMap<>();
 
     ExecSessions(ControlClient client) {
         this.client = client;
@@ -53,11 +53,11 @@ final class ExecSessions {
                         .setTerminal(size(exchange)).addEnv("TERM=xterm"));
         try (DuplexStream<TaskOutput> stream =
                 client.streams().exec(ExecRequest.newBuilder().setStart(start).build())) {
-            running.put(id, stream);
+            sessions.put(id, stream);
             try {
                 exchange.stream(() -> next(stream), stream);
             } finally {
-                running.remove(id, stream);
+                sessions.remove(id, stream);
             }
         }
     }
@@ -79,12 +79,12 @@ final class ExecSessions {
     }
 
     private void send(String id, TaskInput.Builder input, UiExchange exchange) throws IOException {
-        DuplexStream<TaskOutput> stream = running.get(id);
+        DuplexStream<TaskOutput> stream = sessions.get(id);
         if (stream == null) {
             throw new ControlException(Code.NOT_FOUND, "that shell has ended");
         }
         stream.send(ExecRequest.newBuilder().setInput(input).build());
-        exchange.answer(UiJson.of(_ -> {}));
+        exchange.respond(UiJson.of(_ -> {}));
     }
 
     private static TerminalSize size(UiExchange exchange) {

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /** Serves the static files of the web UI, which are resources next to this class. */
 final class StaticFiles {
     private static final Pattern FILE = Pattern.compile("(?:/[a-z-]+)+\\.(html|js|css|svg)");
-    private static final Map<String, String> TYPES =
+    private static final Map<String, String> CONTENT_TYPES =
             Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
 
     private StaticFiles() {}
@@ -22,7 +22,7 @@ final class StaticFiles {
             if (in == null) {
                 throw new ControlException(Code.NOT_FOUND, "there is no such page");
             }
-            exchange.answer(200, TYPES.get(file.group(1)) + "; charset=utf-8", in.readAllBytes());
+            exchange.respond(200, CONTENT_TYPES.get(file.group(1)) + "; charset=utf-8", in.readAllBytes());
         }
     }
 

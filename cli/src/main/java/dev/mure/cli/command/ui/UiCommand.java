@@ -31,7 +31,7 @@ public final class UiCommand implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         int port = flags.has("--port") ? flags.count("--port", MAX_PORT) : 0;
         // Otherwise a wrong address or certificate would be reported only in the browser.
         GetSwarmStatusResponse _ = invocation.client().call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
@@ -40,7 +40,7 @@ public final class UiCommand implements Command {
                 UiServer.start(port, invocation.client(), invocation.context(), invocation.managerFlags())) {
             server.warmUp();
             invocation.out().append(server.address()).append('\n').flush();
-            if (!flags.isSet("--no-open") && !open(server.addressForOnce(), invocation.environment())) {
+            if (!flags.isSet("--no-open") && !openBrowser(server.oneTimeAddress(), invocation.environment())) {
                 invocation.err().append("mure: no browser here: open that address in yours, after 'ssh -L "
                         + server.port() + ":127.0.0.1:" + server.port() + " THIS_MACHINE' if it is elsewhere\n")
                         .flush();
@@ -56,7 +56,7 @@ public final class UiCommand implements Command {
     }
 
     /** Opens the address in a browser; returns true if one was started. */
-    private static boolean open(String address, CliEnvironment environment) {
+    private static boolean openBrowser(String address, CliEnvironment environment) {
         String opener = environment.variable("BROWSER");
         if (opener == null && System.getProperty("os.name", "").startsWith("Mac")) {
             opener = "open";

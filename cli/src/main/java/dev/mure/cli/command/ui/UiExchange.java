@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /** One browser request and its response, either unary or a stream in the Connect protocol. */
 final class UiExchange {
-    private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+    private static final String CONTENT_SECURITY_POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
     /** The largest request that managers accept. */
     private static final int MAX_REQUEST_BYTES = 4 << 20;
     private static final Duration PING_PERIOD = Duration.ofSeconds(1);
-    private static final int MESSAGE = 0;
-    private static final int END = 2;
-    private static final int PING = 4;
+    private static final int FLAG_MESSAGE = 0;
+    private static final int FLAG_END_STREAM = 2;
+    private static final int FLAG_PING = 4;
 
     private final HttpExchange http;
     private boolean streaming;
@@ -72,12 +72,12 @@ final class UiExchange {
         return body;
     }
 
-    void answer(byte[] json) throws IOException {
-        answer(200, "application/json", json);
+    void respond(byte[] json) throws IOException {
+        respond(200, "application/json", json);
     }
 
-    void answer(int status, String type, byte[] body) throws IOException {
-        begin(status, type, body.length);
+    void respond(int status, String type, byte[] body) throws IOException {
+        sendHeaders(status, type, body.length);
         http.getResponseBody().write(body);
     }
 
@@ -87,15 +87,15 @@ final class UiExchange {
      *
      * @param upstream the stream that the source reads from; closed when the browser disconnects
      */
-    void stream(Source source, Closeable origin) throws IOException {
-        begin(200, "application/connect+json", 0);
+    void stream(Source source, Closeable upstream) throws IOException {
+        sendHeaders(200, "application/connect+json", 0);
         streaming = true;
-        Thread pinger = Thread.ofVirtual().name("mure-ui-ping").start(() -> ping(origin));
+        Thread pinger = Thread.ofVirtual().name("mure-ui-ping").start(() -> ping(upstream));
         try {
             for (byte[] message = source.next(); message != null; message = source.next()) {
-                send(MESSAGE, message);
+                send(FLAG_MESSAGE, message);
             }
-            send(END, UiJson.of(_ -> {}));
+            send(FLAG_END_STREAM, UiJson.of(_ -> {}));
         } finally {
             // Do not interrupt the pinger during a write, which would close the connection.
             synchronized (this) {
@@ -104,10 +104,10 @@ final class UiExchange {
         }
     }
 
-    private void ping(Closeable origin) {
-        try (origin) {
+    private void ping(Closeable upstream) {
+        try (upstream) {
             while (true) {
-                send(PING, new byte[0]);
+                send(FLAG_PING, new byte[0]);
                 Thread.sleep(PING_PERIOD);
             }
         } catch (IOException | InterruptedException e) {
@@ -127,31 +127,31 @@ final class UiExchange {
 
     /** Sends the error in the same format as a manager. */
     void fail(CommandException failure) throws IOException {
-        Code code = failure instanceof ControlException refusal
-                ? refusal.code()
+        Code code = failure instanceof ControlException rejection
+                ? rejection.code()
                 : failure.exitCode() == ExitCode.OUTCOME_UNKNOWN ? Code.UNKNOWN : Code.UNAVAILABLE;
         if (streaming) {
-            send(END, UiJson.of(json -> error(json.name("error").beginObject(), code, failure).endObject()));
+            send(FLAG_END_STREAM, UiJson.of(json -> writeError(json.name("error").beginObject(), code, failure).endObject()));
             return;
         }
-        answer(switch (code) {
+        respond(switch (code) {
             case UNAUTHENTICATED -> 401;
             case PERMISSION_DENIED -> 403;
             case NOT_FOUND, UNIMPLEMENTED -> 404;
             case UNAVAILABLE -> 503;
             case UNKNOWN, INTERNAL -> 500;
             default -> 400;
-        }, "application/json", UiJson.of(json -> error(json, code, failure)));
+        }, "application/json", UiJson.of(json -> writeError(json, code, failure)));
     }
 
-    private static JsonWriter error(JsonWriter json, Code code, CommandException failure) throws IOException {
+    private static JsonWriter writeError(JsonWriter json, Code code, CommandException failure) throws IOException {
         return json.name("code").value(code.text()).name("message").value(failure.getMessage());
     }
 
-    private void begin(int status, String type, int length) throws IOException {
+    private void sendHeaders(int status, String type, int length) throws IOException {
         Headers headers = http.getResponseHeaders();
         headers.set("Content-Type", type);
-        headers.set("Content-Security-Policy", POLICY);
+        headers.set("Content-Security-Policy", CONTENT_SECURITY_POLICY);
         headers.set("X-Content-Type-Options", "nosniff");
         headers.set("Referrer-Policy", "no-referrer");
         headers.set("Cache-Control", "no-store");

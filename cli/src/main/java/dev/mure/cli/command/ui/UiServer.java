@@ -28,27 +28,27 @@ import java.util.regex.Pattern;
  */
 final class UiServer implements AutoCloseable {
     /** Accepts any port, because a tunnel may use a different one. */
-    private static final Pattern OWN_HOST = Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d{1,5})?");
+    private static final Pattern LOOPBACK_HOST = Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:\\d{1,5})?");
     private static final int KEY_BYTES = 16;
 
     private final HttpServer server;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final String key = secret();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final String key = randomSecret();
     /**
      * Single-use token that is exchanged for the key. Used in the browser's command line, which all local users can
      * read.
      */
-    private final String ticket = secret();
+    private final String ticket = randomSecret();
     private final AtomicBoolean ticketUsed = new AtomicBoolean();
-    private final ControlProxy relay;
-    private final ExecSessions shells;
+    private final ControlProxy proxy;
+    private final ExecSessions execSessions;
     private final String context;
     private final List<String> managerFlags;
 
     private UiServer(HttpServer server, ControlClient client, String context, List<String> managerFlags) {
         this.server = server;
-        this.relay = new ControlProxy(client);
-        this.shells = new ExecSessions(client);
+        this.proxy = new ControlProxy(client);
+        this.execSessions = new ExecSessions(client);
         this.context = context;
         this.managerFlags = managerFlags;
     }
@@ -66,12 +66,12 @@ final class UiServer implements AutoCloseable {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
         UiServer ui = new UiServer(server, client, context, managerFlags);
         server.createContext("/", ui::serve);
-        server.setExecutor(ui.threads);
+        server.setExecutor(ui.executor);
         server.start();
         return ui;
     }
 
-    private static String secret() {
+    private static String randomSecret() {
         byte[] bytes = new byte[KEY_BYTES];
         new SecureRandom().nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
@@ -79,7 +79,7 @@ final class UiServer implements AutoCloseable {
 
     /** Warms up in the background while the browser starts; returns immediately. */
     void warmUp() {
-        threads.execute(relay::warmUp);
+        executor.execute(proxy::warmUp);
     }
 
     int port() {
@@ -95,7 +95,7 @@ final class UiServer implements AutoCloseable {
     }
 
     /** Returns a URL that admits only the first client that uses it. */
-    String addressForOnce() {
+    String oneTimeAddress() {
         return "http://127.0.0.1:" + port() + "/#key=" + ticket;
     }
 
@@ -111,7 +111,7 @@ final class UiServer implements AutoCloseable {
     }
 
     private void route(UiExchange exchange) throws IOException {
-        if (!OWN_HOST.matcher(exchange.header("Host")).matches()) {
+        if (!LOOPBACK_HOST.matcher(exchange.header("Host")).matches()) {
             throw new ControlException(Code.PERMISSION_DENIED, "these pages are at 127.0.0.1 and localhost only");
         }
         String path = exchange.path();
@@ -119,14 +119,14 @@ final class UiServer implements AutoCloseable {
             StaticFiles.send(path, exchange);
             return;
         }
-        String shown = exchange.header("Mure-Key");
-        boolean opening = path.equals("/session");
-        if (!same(shown, key) && !(opening && same(shown, ticket) && !ticketUsed.getAndSet(true))) {
+        String presented = exchange.header("Mure-Key");
+        boolean isSessionRequest = path.equals("/session");
+        if (!constantTimeEquals(presented, key) && !(isSessionRequest && constantTimeEquals(presented, ticket) && !ticketUsed.getAndSet(true))) {
             throw new ControlException(Code.UNAUTHENTICATED,
                     "the key is missing or not this one's: open the address that 'mure ui' printed");
         }
-        if (opening) {
-            exchange.answer(UiJson.of(json -> {
+        if (isSessionRequest) {
+            exchange.respond(UiJson.of(json -> {
                 json.name("key").value(key).name("context").value(context).name("flags").beginArray();
                 for (String flag : managerFlags) {
                     json.value(flag);
@@ -134,19 +134,19 @@ final class UiServer implements AutoCloseable {
                 json.endArray();
             }));
         } else if (path.startsWith(ExecSessions.PATH)) {
-            shells.serve(exchange);
+            execSessions.serve(exchange);
         } else {
-            relay.serve(exchange);
+            proxy.serve(exchange);
         }
     }
 
-    private static boolean same(String shown, String secret) {
-        return MessageDigest.isEqual(shown.getBytes(StandardCharsets.UTF_8), secret.getBytes(StandardCharsets.UTF_8));
+    private static boolean constantTimeEquals(String presented, String secret) {
+        return MessageDigest.isEqual(presented.getBytes(StandardCharsets.UTF_8), secret.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
     public void close() {
         server.stop(0);
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -21,9 +21,9 @@ public final class VersionCommand implements Command {
 
     @Override
     public ExitCode run(Invocation invocation) {
-        invocation.flags().noArguments();
+        invocation.flags().requireNoArguments();
         invocation.out()
-                .append("Client:\n Version:       " + MureVersion.OWN + "\n Java version:  "
+                .append("Client:\n Version:       " + MureVersion.CURRENT + "\n Java version:  "
                         + System.getProperty("java.version")
                         + "\n OS/Arch:       " + System.getProperty("os.name").toLowerCase(java.util.Locale.ROOT) + "/"
                         + System.getProperty("os.arch") + "\n");

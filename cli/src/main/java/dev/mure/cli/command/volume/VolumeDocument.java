@@ -26,9 +26,9 @@ final class VolumeDocument {
         TemplateObject document = new TemplateObject();
         document.put("CreatedAt", DockerText.of(volume.getMeta().getCreatedAt()));
         document.put("Driver", DRIVER);
-        document.put("Labels", map(volume.getLabelsList()));
+        document.put("Labels", toMap(volume.getLabelsList()));
         document.put("Name", volume.getName());
-        document.put("Options", map(volume.getVolume().getOptionsList()));
+        document.put("Options", toMap(volume.getVolume().getOptionsList()));
         document.put("Scope", DRIVER);
         List<Object> nodes = new ArrayList<>();
         for (VolumeNode node : view.getNodesList()) {
@@ -46,14 +46,14 @@ final class VolumeDocument {
         document.put("UsedBy", new ArrayList<Object>(node.getUsersList()));
         String status = VolumeList.status(node);
         if (status.isEmpty()) {
-            document.leaveOut("Status", "");
+            document.putOmitted("Status", "");
         } else {
             document.put("Status", status);
         }
         return document;
     }
 
-    private static Map<String, Object> map(List<Label> labels) {
+    private static Map<String, Object> toMap(List<Label> labels) {
         Map<String, Object> map = new LinkedHashMap<>();
         for (Label label : labels) {
             map.put(label.getKey(), label.getValue());

@@ -27,11 +27,11 @@ final class VolumeInspect implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        List<String> names = flags.someArguments("VOLUME");
+        List<String> names = flags.requireArguments("VOLUME");
         ListVolumesResponse response = invocation.client().call(ListVolumesRequest.newBuilder()
                 .addAllNames(names).setConsistency(StaleReads.consistency(flags)).build(),
                 ListVolumesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<Object> documents = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         for (String name : names) {

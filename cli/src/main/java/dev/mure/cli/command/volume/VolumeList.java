@@ -40,9 +40,9 @@ final class VolumeList implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
-        flags.noArguments();
+        flags.requireNoArguments();
         FilterFlag filters = new FilterFlag(flags, "dangling", "driver", "label", "name", "node");
-        for (String dangling : filters.of("dangling")) {
+        for (String dangling : filters.valuesOf("dangling")) {
             if (!dangling.equals("true") && !dangling.equals("false")) {
                 throw Flags.invalid("--filter dangling", dangling, "true or false");
             }
@@ -50,7 +50,7 @@ final class VolumeList implements Command {
         ListVolumesResponse response = invocation.client()
                 .call(ListVolumesRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
                         ListVolumesResponse.getDefaultInstance());
-        StaleReads.mark(invocation, response.getStaleness(), response.getIndex());
+        StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<Row> rows = new ArrayList<>();
         for (VolumeView volume : response.getVolumesList()) {
             for (VolumeNode node : volume.getNodesList()) {
@@ -73,19 +73,19 @@ final class VolumeList implements Command {
     }
 
     private static boolean matches(VolumeView volume, VolumeNode node, FilterFlag filters) {
-        return anyOf(filters.of("dangling"), node.getUsersCount() == 0 ? "true" : "false")
-                && anyOf(filters.of("driver"), VolumeDocument.DRIVER)
-                && anyOf(filters.of("node"), node.getName(), node.getId())
-                && hasName(filters.of("name"), volume.getVolume().getName())
-                && hasLabels(filters.of("label"), volume.getVolume().getLabelsList());
+        return matchesAny(filters.valuesOf("dangling"), node.getUsersCount() == 0 ? "true" : "false")
+                && matchesAny(filters.valuesOf("driver"), VolumeDocument.DRIVER)
+                && matchesAny(filters.valuesOf("node"), node.getName(), node.getId())
+                && matchesName(filters.valuesOf("name"), volume.getVolume().getName())
+                && hasLabels(filters.valuesOf("label"), volume.getVolume().getLabelsList());
     }
 
-    private static boolean anyOf(List<String> wanted, String... values) {
-        if (wanted.isEmpty()) {
+    private static boolean matchesAny(List<String> filterValues, String... values) {
+        if (filterValues.isEmpty()) {
             return true;
         }
         for (String value : values) {
-            if (wanted.contains(value)) {
+            if (filterValues.contains(value)) {
                 return true;
             }
         }
@@ -93,17 +93,17 @@ final class VolumeList implements Command {
     }
 
     /** Matches substrings, as Docker does. */
-    private static boolean hasName(List<String> wanted, String name) {
-        for (String part : wanted) {
+    private static boolean matchesName(List<String> filterValues, String name) {
+        for (String part : filterValues) {
             if (name.contains(part)) {
                 return true;
             }
         }
-        return wanted.isEmpty();
+        return filterValues.isEmpty();
     }
 
-    private static boolean hasLabels(List<String> wanted, List<Label> labels) {
-        for (String text : wanted) {
+    private static boolean hasLabels(List<String> filterValues, List<Label> labels) {
+        for (String text : filterValues) {
             boolean found = false;
             for (Label label : labels) {
                 found |= text.equals(label.getKey()) || text.equals(label.getKey() + "=" + label.getValue());
@@ -116,17 +116,17 @@ final class VolumeList implements Command {
     }
 
     private static Listing listing(List<Row> rows) {
-        boolean trouble = false;
+        boolean showStatus = false;
         for (Row row : rows) {
-            trouble |= !status(row.node).isEmpty();
+            showStatus |= !status(row.node).isEmpty();
         }
         Listing listing = new Listing(List.of(new Listing.Column("Driver", "DRIVER"),
                 new Listing.Column("Name", "VOLUME NAME"), new Listing.Column("Node", "NODE"),
-                new Listing.Column("Users", "USED BY"), new Listing.Column("Status", "STATUS", trouble),
+                new Listing.Column("Users", "USED BY"), new Listing.Column("Status", "STATUS", showStatus),
                 new Listing.Column("Labels", "LABELS", false), new Listing.Column("Scope", "SCOPE", false)));
         for (Row row : rows) {
             listing.add(VolumeDocument.DRIVER, row.volume.getVolume().getName(), row.node.getName(),
-                    String.join(", ", row.node.getUsersList()), status(row.node), labels(row.volume),
+                    String.join(", ", row.node.getUsersList()), status(row.node), formatLabels(row.volume),
                     VolumeDocument.DRIVER);
         }
         return listing;
@@ -147,7 +147,7 @@ final class VolumeList implements Command {
                 + (down.isEmpty() ? node.getError().isEmpty() ? "" : ": " + node.getError() : ": " + down);
     }
 
-    private static String labels(VolumeView volume) {
+    private static String formatLabels(VolumeView volume) {
         List<String> labels = new ArrayList<>();
         for (Label label : volume.getVolume().getLabelsList()) {
             labels.add(label.getKey() + "=" + label.getValue());

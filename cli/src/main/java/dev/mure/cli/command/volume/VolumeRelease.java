@@ -23,9 +23,9 @@ final class VolumeRelease implements Command {
     @Override
     public ExitCode run(Invocation invocation) {
         ExitCode exitCode = ExitCode.OK;
-        for (String volume : invocation.flags().someArguments("VOLUME")) {
+        for (String volume : invocation.flags().requireArguments("VOLUME")) {
             try {
-                invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequest(0))
+                invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0))
                         .setName(volume).build(), ReleaseVolumeResponse.getDefaultInstance());
                 invocation.out().append(volume).append('\n');
             } catch (ControlException e) {

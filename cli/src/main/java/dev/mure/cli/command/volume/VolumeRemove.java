@@ -28,10 +28,10 @@ final class VolumeRemove implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         ExitCode exitCode = ExitCode.OK;
-        for (String volume : flags.someArguments("VOLUME")) {
+        for (String volume : flags.requireArguments("VOLUME")) {
             try {
                 RemoveVolumeResponse response = invocation.client().call(RemoveVolumeRequest.newBuilder()
-                        .setRequest(invocation.newRequest(0)).setName(volume).build(),
+                        .setRequest(invocation.newRequestId(0)).setName(volume).build(),
                         RemoveVolumeResponse.getDefaultInstance());
                 invocation.out().append(volume).append('\n');
                 if (response.getAwaitedNodesCount() > 0) {

@@ -26,45 +26,45 @@ class DoctorCommandTest extends TestWithManager {
     @Test
     void saysWhatIsMissingAndHowToGetIt() throws IOException {
         HostSystem machine = new HostSystem(directory);
-        assertThat(machine.engine(Path.of("/var/run/docker.sock")).words())
+        assertThat(machine.checkEngine(Path.of("/var/run/docker.sock")).message())
                 .isEqualTo("there is no container engine at /var/run/docker.sock");
-        assertThat(machine.limits().words()).isEqualTo("the kernel can't limit cpu and memory");
+        assertThat(machine.checkLimits().message()).isEqualTo("the kernel can't limit cpu and memory");
 
         Path groups = Files.createDirectories(directory.resolve("sys/fs/cgroup"));
         Files.writeString(groups.resolve("cgroup.controllers"), "cpuset cpu io\n");
-        assertThat(machine.limits().words()).isEqualTo("the kernel can't limit memory");
+        assertThat(machine.checkLimits().message()).isEqualTo("the kernel can't limit memory");
         Files.createDirectory(groups.resolve("memory"));
-        assertThat(machine.limits().isWell()).isTrue();
+        assertThat(machine.checkLimits().isOk()).isTrue();
     }
 
     @Test
     void namesPackagesAsTheMachineHasThem() throws IOException {
         PackageManager packages = new PackageManager(directory);
-        assertThat(packages.install("docker.io")).isEqualTo("apt install docker.io");
+        assertThat(packages.installCommand("docker.io")).isEqualTo("apt install docker.io");
         install("usr/bin/dnf");
-        assertThat(packages.install(List.of("iproute2", "nftables", "conntrack")))
+        assertThat(packages.installCommand(List.of("iproute2", "nftables", "conntrack")))
                 .isEqualTo("dnf install iproute nftables conntrack-tools");
         install("usr/bin/apt");
-        assertThat(packages.install("docker.io")).isEqualTo("apt install docker.io");
+        assertThat(packages.installCommand("docker.io")).isEqualTo("apt install docker.io");
     }
 
     @Test
     void saysWhatNetworksNeed() throws IOException {
-        assertThat(NetworkChecks.look(directory)).isEqualTo(
+        assertThat(NetworkChecks.check(directory)).isEqualTo(
                 new Diagnosis("networks", "services can't have them without ip, nft, wg, conntrack, wireguard-go",
                         "apt install iproute2 nftables wireguard-tools conntrack wireguard-go"));
 
         Files.createDirectories(directory.resolve("sys/module/wireguard"));
         install("sbin/ip", "usr/bin/wg", "usr/sbin/conntrack");
-        assertThat(NetworkChecks.look(directory).cure()).isEqualTo("apt install nftables");
+        assertThat(NetworkChecks.check(directory).remedy()).isEqualTo("apt install nftables");
         install("usr/sbin/nft");
-        assertThat(NetworkChecks.look(directory).isWell()).isTrue();
+        assertThat(NetworkChecks.check(directory).isOk()).isTrue();
 
         Files.delete(directory.resolve("sys/module/wireguard"));
         install("usr/bin/wireguard-go");
-        assertThat(NetworkChecks.look(directory).words()).isEqualTo("the kernel has neither WireGuard nor /dev/net/tun");
+        assertThat(NetworkChecks.check(directory).message()).isEqualTo("the kernel has neither WireGuard nor /dev/net/tun");
         Files.createDirectories(directory.resolve("dev/net/tun"));
-        assertThat(NetworkChecks.look(directory).isWell()).isTrue();
+        assertThat(NetworkChecks.check(directory).isOk()).isTrue();
     }
 
     private void install(String... programs) throws IOException {
@@ -79,7 +79,7 @@ class DoctorCommandTest extends TestWithManager {
     void asksAnEngineWhoItIs() throws IOException {
         try (StubHttpManager noEngine = StubHttpManager.onUnixSocket(directory.resolve("docker.sock"))) {
             assertThat(noEngine.requests()).isEmpty();
-            assertThat(new HostSystem(directory).engine(Path.of("/docker.sock")).words())
+            assertThat(new HostSystem(directory).checkEngine(Path.of("/docker.sock")).message())
                     .isEqualTo("what answers at /docker.sock is no container engine");
         }
     }
@@ -87,16 +87,16 @@ class DoctorCommandTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"20.10.24+dfsg1, false", "28.5.2, false", "dev, false", "29.0.0-rc.1, true", "100.1, true"})
     void saysWhenAnEngineIsNewerThanAnyTested(String version, boolean newer) {
-        Diagnosis diagnosis = HostSystem.engineVersion(version, Path.of("/docker.sock"));
-        assertThat(diagnosis.isWell()).isTrue();
-        assertThat(diagnosis.words().contains("newer than any that this release was tested with")).isEqualTo(newer);
+        Diagnosis diagnosis = HostSystem.checkEngineVersion(version, Path.of("/docker.sock"));
+        assertThat(diagnosis.isOk()).isTrue();
+        assertThat(diagnosis.message().contains("newer than any that this release was tested with")).isEqualTo(newer);
     }
 
     @Test
     void triesToReachTheOtherNodes() throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + other.getLocalPort();
-            assertThat(HostSystem.reach("n2", new NodeAddress("127.0.0.1", other.getLocalPort())).isWell()).isTrue();
+            assertThat(HostSystem.checkReachable("n2", new NodeAddress("127.0.0.1", other.getLocalPort())).isOk()).isTrue();
             manager.answer("ListNodes", ListNodesResponse.newBuilder()
                     .addNodes(NodeView.newBuilder()
                             .setNode(Node.newBuilder().setName("n2")

@@ -82,9 +82,9 @@ class LabCommandsTest {
                         StandardCharsets.UTF_16);
 
         assertThat(LabScript.read(script.toString(), InputStream.nullInputStream()).steps())
-                .allMatch(step -> step.at().toSeconds() == 90).extracting(Step::action)
-                .containsExactly(new Action.Inflict(List.of("kill", "m1")),
-                        new Action.Type(List.of("service", "ls", "--format", "a b"), Optional.empty(), false));
+                .allMatch(step -> step.notBefore().toSeconds() == 90).extracting(Step::action)
+                .containsExactly(new Action.InjectFault(List.of("kill", "m1")),
+                        new Action.RunCommand(List.of("service", "ls", "--format", "a b"), Optional.empty(), false));
     }
 
     @Test
@@ -99,11 +99,11 @@ class LabCommandsTest {
 
         assertThat(steps).extracting(Step::action).containsExactly(
                 new Action.Say("It's \"all\" | text"),
-                new Action.BeginLoad(8080),
-                new Action.Type(List.of("secret", "create", "taken", "-"), Optional.of("two words\n"), true),
-                new Action.Type(List.of("secret", "create", "bare", "-"), Optional.of("word"), false),
-                new Action.Type(List.of("exec", "web", "sh", "|", "echo"), Optional.empty(), false));
-        assertThat(steps).extracting(step -> step.at().toSeconds() + "+" + step.delay().toSeconds())
+                new Action.StartLoad(8080),
+                new Action.RunCommand(List.of("secret", "create", "taken", "-"), Optional.of("two words\n"), true),
+                new Action.RunCommand(List.of("secret", "create", "bare", "-"), Optional.of("word"), false),
+                new Action.RunCommand(List.of("exec", "web", "sh", "|", "echo"), Optional.empty(), false));
+        assertThat(steps).extracting(step -> step.notBefore().toSeconds() + "+" + step.delay().toSeconds())
                 .containsExactly("3+0", "3+2", "3+0", "3+0", "3+0");
     }
 
@@ -113,7 +113,7 @@ class LabCommandsTest {
 
         assertThat(demo.out()).doesNotContain("@");
         assertThat(LabScript.parse("demo", demo.out()).steps()).extracting(Step::action)
-                .contains(new Action.Inflict(List.of("kill", "leader")));
+                .contains(new Action.InjectFault(List.of("kill", "leader")));
     }
 
     private CliRun lab(String arguments) {

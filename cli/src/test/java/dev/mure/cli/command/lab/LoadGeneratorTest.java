@@ -38,7 +38,7 @@ class LoadGeneratorTest {
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", service);
         server.start();
         try {
-            return LoadGenerator.begin(server.getAddress().getPort(), limit).end();
+            return LoadGenerator.start(server.getAddress().getPort(), limit).stop();
         } finally {
             server.stop(0);
         }

@@ -36,7 +36,7 @@ class EnvironmentReferenceTest {
     void namesTheFilesAndSocketsOfThePackages() throws IOException {
         Set<String> used = found("/(etc/mure|run/mure)/[a-z]+\\.[a-z]+|/var/lib/mure[a-z-]*", "packages");
 
-        assertThat(names(EnvironmentReference.PLACES)).containsAll(used).contains("/run/mure/docker.sock");
+        assertThat(names(EnvironmentReference.FILES_AND_PORTS)).containsAll(used).contains("/run/mure/docker.sock");
     }
 
     @Test

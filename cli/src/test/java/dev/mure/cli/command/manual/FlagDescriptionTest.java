@@ -34,6 +34,6 @@ class FlagDescriptionTest {
         "A * is <b>|A \\* is \\<b>"
     })
     void marksWhatIsTyped(String help, String markdown) {
-        assertThat(ReferencePages.marked(help)).isEqualTo(markdown);
+        assertThat(ReferencePages.toMarkdown(help)).isEqualTo(markdown);
     }
 }

@@ -31,7 +31,7 @@ class HelpCommandTest {
                 | 0 | Done. |
                 """;
 
-        assertThat(MarkdownRenderer.of(page, 36, link -> "see " + link)).isEqualTo("""
+        assertThat(MarkdownRenderer.render(page, 36, link -> "see " + link)).isEqualTo("""
                 TROUBLE
 
                 1. Look at "the ports" of the nodes
@@ -52,9 +52,9 @@ class HelpCommandTest {
     void linksLeadToCommandsOrFiles() {
         HelpTopics topics = new HelpTopics(Optional.of(Path.of("../docs")));
 
-        assertThat(topics.wayTo("on-call", "security.md#operators")).isEqualTo("mure help security");
-        assertThat(topics.wayTo("on-call", "reference/service.md#mure-service-ls")).isEqualTo("mure help service");
-        assertThat(topics.wayTo("files", "../install.md")).isEqualTo("mure help install");
-        assertThat(topics.wayTo("on-call", "developers/rules.md")).isEqualTo("../docs/developers/rules.md");
+        assertThat(topics.resolveLink("on-call", "security.md#operators")).isEqualTo("mure help security");
+        assertThat(topics.resolveLink("on-call", "reference/service.md#mure-service-ls")).isEqualTo("mure help service");
+        assertThat(topics.resolveLink("files", "../install.md")).isEqualTo("mure help install");
+        assertThat(topics.resolveLink("on-call", "developers/rules.md")).isEqualTo("../docs/developers/rules.md");
     }
 }

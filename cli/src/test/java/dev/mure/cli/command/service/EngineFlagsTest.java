@@ -34,7 +34,7 @@ class EngineFlagsTest extends TestWithManager {
     @BeforeEach
     void nameALeader() throws IOException {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
-                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.OWN))
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT))
                 .build());
     }
 

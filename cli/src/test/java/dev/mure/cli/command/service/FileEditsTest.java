@@ -8,7 +8,7 @@ import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.SecretReference;
 import java.io.InputStream;
@@ -63,7 +63,7 @@ class FileEditsTest {
         "source=db,env=A | expected a name, or source=NAME"})
     void refusesWhatItDoesNotKnow(String value, String message) {
         assertThatThrownBy(() -> change(FileEdits.CONFIGS, List.of(), List.of(), value))
-                .isInstanceOf(UsageErrors.class).hasMessageContaining("\"" + value + "\"")
+                .isInstanceOf(CliUsageException.class).hasMessageContaining("\"" + value + "\"")
                 .hasMessageContaining(message);
     }
 }

@@ -8,7 +8,7 @@ import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.SpecDocument;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.ContainerSpec;
@@ -54,7 +54,7 @@ class MountEditsTest {
         "target=/d,\"volume-opt=o=a | expected a second quotation mark"
     })
     void namesWhatIsWrong(String text, String expected) {
-        assertThatExceptionOfType(UsageErrors.class).isThrownBy(() -> MountParser.parse("--mount", text))
+        assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> MountParser.parse("--mount", text))
                 .withMessageStartingWith("invalid value \"" + text + "\" for --mount: " + expected);
     }
 
@@ -64,7 +64,7 @@ class MountEditsTest {
         assertThat(change(List.of("/other"), List.of())).containsExactly(DATA, CACHE);
         assertThat(change(List.of(), List.of("source=new,target=/data"))).extracting(Mount::getSource)
                 .containsExactly("new", "");
-        assertThatExceptionOfType(UsageErrors.class)
+        assertThatExceptionOfType(CliUsageException.class)
                 .isThrownBy(() -> change(List.of(), List.of("target=/a", "source=b,target=/a")))
                 .withMessage("duplicate mount target /a in --mount-add");
     }

@@ -37,7 +37,7 @@ class NetworkFlagsTest extends TestWithManager {
     @BeforeEach
     void answer() {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
-                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.OWN)).build());
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT)).build());
         manager.answer("CreateService", CreateServiceResponse.newBuilder().setId("s").build());
         manager.answer("UpdateService", UpdateServiceResponse.newBuilder()
                 .setEffect(UpdateServiceResponse.Effect.SPEC_CHANGED).build());

@@ -66,7 +66,7 @@ class ServiceCreateTest extends TestWithManager {
 
     private void newestLeader() throws IOException {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
-                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.OWN))
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT))
                 .build());
     }
 

@@ -47,7 +47,7 @@ class SpecTableTest {
         List<String> set = new ArrayList<>(OTHERWISE.keySet());
         Stream.of(SpecTable.FIELDS, HealthFlags.FIELDS, PolicyFlags.UPDATE.all(), PolicyFlags.ROLLBACK.all())
                 .flatMap(List::stream).map(FieldFlag::path).forEach(set::add);
-        SpecTable.LISTS.stream().map(ListFlags::place).map(ListFlags.Place::paths).forEach(set::addAll);
+        SpecTable.LISTS.stream().map(ListFlags::accessor).map(ListFlags.Accessor::paths).forEach(set::addAll);
 
         assertThat(set).containsExactlyInAnyOrderElementsOf(leaves("", ServiceSpec.getDescriptor()));
     }

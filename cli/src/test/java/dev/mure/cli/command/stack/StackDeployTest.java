@@ -189,10 +189,10 @@ class StackDeployTest extends TestWithManager {
     @CsvSource({"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
         "docker-compose.override.yaml"})
     void anOverrideFileThatIsNotReadIsNamed(String name) throws IOException {
-        assertThat(ComposeFlags.unreadOverride(directory, "compose.yml")).isEmpty();
+        assertThat(ComposeFlags.ignoredOverrideWarning(directory, "compose.yml")).isEmpty();
         Files.writeString(directory.resolve(name), "");
 
-        assertThat(ComposeFlags.unreadOverride(directory, "compose.yml"))
+        assertThat(ComposeFlags.ignoredOverrideWarning(directory, "compose.yml"))
                 .containsExactly(name + " is not read: to include it, add -c compose.yml -c " + name);
     }
 

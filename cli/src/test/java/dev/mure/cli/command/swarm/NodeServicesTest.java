@@ -30,11 +30,11 @@ class NodeServicesTest {
                 calls.add(Files.readString(root.resolve("run/mure-first/manager.env")).strip());
             }
             if (call.startsWith("journalctl")) {
-                return new NodeServices.Programs.Result(0,
+                return new NodeServices.ProcessRunner.Result(0,
                         "starting\nmure manager: 10.0.0.1:7370 refuses: a valid join token is necessary\nMain process exited\n");
             }
             boolean fails = call.contains("is-active") || (!failing.isEmpty() && call.contains(failing));
-            return new NodeServices.Programs.Result(fails ? 1 : 0, "");
+            return new NodeServices.ProcessRunner.Result(fails ? 1 : 0, "");
         });
     }
 
@@ -48,7 +48,7 @@ class NodeServicesTest {
 
     @Test
     void theFirstStartIsToldMoreThanLaterOnes() {
-        machine().requireFresh();
+        machine().requireUnjoined();
         machine().start(List.of("--standby", "--join", "m:7370"), List.of("--name", "n"), "TOKEN",
                 List.of("--runtime", "docker"));
 
@@ -59,7 +59,7 @@ class NodeServicesTest {
                 "systemctl enable --now mure-agent.service");
         assertThat(root.resolve("run/mure-first")).doesNotExist();
         assertThat(root.resolve("etc/mure/agent.env")).hasContent("MURE_AGENT_ARGS=--runtime docker");
-        assertThat(machine().makeANode()).isTrue();
+        assertThat(machine().areConfigured()).isTrue();
     }
 
     @Test
@@ -69,7 +69,7 @@ class NodeServicesTest {
                 .hasMessage("10.0.0.1:7370 refuses: a valid join token is necessary");
         assertThat(calls).last()
                 .isEqualTo("systemctl disable --now mure-agent.socket mure-agent.service mure-manager.service");
-        assertThat(machine().makeANode()).isFalse();
+        assertThat(machine().areConfigured()).isFalse();
         assertThat(root.resolve("run/mure-first")).doesNotExist();
     }
 
@@ -79,15 +79,15 @@ class NodeServicesTest {
         machine().stop();
         assertThat(calls).last()
                 .isEqualTo("systemctl disable --now mure-agent.socket mure-agent.service mure-manager.service");
-        assertThat(machine().makeANode()).isFalse();
+        assertThat(machine().areConfigured()).isFalse();
     }
 
     @Test
     void saysWhyAMachineCantBecomeOne() throws IOException {
         Files.createDirectories(root.resolve("var/lib/mure/certificates"));
         Files.createFile(root.resolve("var/lib/mure/certificates/node.pem"));
-        assertThatThrownBy(machine()::requireFresh).hasMessageContaining("already part of a swarm");
+        assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("already part of a swarm");
         Files.delete(root.resolve("usr/lib/systemd/system/mure-manager.service"));
-        assertThatThrownBy(machine()::requireFresh).hasMessageContaining("install its package");
+        assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("install its package");
     }
 }

@@ -124,7 +124,7 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     private static String content(Path file, Optional<Passphrase> passphrase) throws IOException {
-        try (InputStream in = BackupReader.open(file).content(passphrase)) {
+        try (InputStream in = BackupReader.open(file).openContent(passphrase)) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }

@@ -143,7 +143,7 @@ class SwarmCaTest extends TestWithManager {
     @Test
     void setsHowManyTasksAreKept() throws IOException {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
-                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.OWN))
+                .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT))
                 .build());
         manager.answer("SetTaskHistoryLimit", SetTaskHistoryLimitResponse.getDefaultInstance());
         assertThat(mure("swarm", "update", "--cert-expiry", "48h", "--task-history-limit", "many").err())

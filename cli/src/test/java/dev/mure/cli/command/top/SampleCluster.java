@@ -71,12 +71,12 @@ final class SampleCluster {
     private SampleCluster() {}
 
     static TopSnapshot sight(WatchClusterResponse... news) {
-        ClusterPicture picture = ClusterPicture.NONE.with(WHOLE);
+        WatchedCluster picture = WatchedCluster.EMPTY.apply(WHOLE);
         for (WatchClusterResponse each : news) {
-            picture = picture.with(each);
+            picture = picture.apply(each);
         }
         TopSnapshot sight = TopSnapshot.of(picture, Duration.ZERO);
-        return sight.with(sight.answers().withUsage(Optional.of(USAGE)));
+        return sight.with(sight.details().withUsage(Optional.of(USAGE)));
     }
 
     static WatchClusterResponse news(String text) {

@@ -24,10 +24,10 @@ class ScreenFrameTest {
 
     /** Empty when the keys lead out. */
     private static Optional<ViewState> after(TopSnapshot sight, String keys, int rows, int columns) {
-        Optional<ViewState> view = Optional.of(ViewState.START);
+        Optional<ViewState> view = Optional.of(ViewState.INITIAL);
         for (String word : keys.split(" ", -1)) {
             for (KeyPress key : KeyPress.parse(KEYS.getOrDefault(word, word))) {
-                view = view.flatMap(before -> new ScreenFrame(sight, before, rows, columns).press(key));
+                view = view.flatMap(before -> new ScreenFrame(sight, before, rows, columns).handleKey(key));
             }
         }
         return view;
@@ -110,7 +110,7 @@ class ScreenFrameTest {
     @Test
     void anOpenedServiceHasItsTasksWithWhatTheyUse() {
         TopSnapshot sight = SampleCluster.sight();
-        sight = sight.with(sight.answers().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
+        sight = sight.with(sight.details().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
                 tasks { task { id: "t10" slot: 10 } service_name: "web" node_name: "w1" cell: CELL_OLDER }
                 tasks { task { id: "t2" slot: 2 } service_name: "web" cell: CELL_WAITING }
                 tasks { task { id: "history" slot: 2 } service_name: "web" node_name: "w4" }
@@ -226,27 +226,27 @@ class ScreenFrameTest {
 
     @Test
     void aLostManagerIsMentionedAfterTwoSecondsAndNoLongerWhenOneAnswers() {
-        TopSnapshot lost = SampleCluster.sight().at(Duration.ofSeconds(1)).lost("");
-        TopSnapshot later = lost.lost("this manager is locked").at(Duration.ofSeconds(3)).lost("");
+        TopSnapshot lost = SampleCluster.sight().at(Duration.ofSeconds(1)).withLostManager("");
+        TopSnapshot later = lost.withLostManager("this manager is locked").at(Duration.ofSeconds(3)).withLostManager("");
 
         assertThat(screen(lost.at(Duration.ofMillis(2_900)), "", 24, 120)).startsWith("2 things are broken")
                 .contains("min-healthy: 2s left");
         assertThat(screen(lost.at(Duration.ofSeconds(70)), "", 24, 120))
                 .startsWith("The picture is 1m10s old: no manager answers\n").contains("min-healthy\n");
-        assertThat(later.doubt()).contains("The picture is 3s old: this manager is locked");
-        assertThat(later.heard(later.picture()).doubt()).isEmpty();
+        assertThat(later.stalenessWarning()).contains("The picture is 3s old: this manager is locked");
+        assertThat(later.withUpdate(later.cluster()).stalenessWarning()).isEmpty();
     }
 
     @Test
     void soIsALostLeader() {
-        ClusterPicture stale =
-                SampleCluster.sight(SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }")).picture();
-        TopSnapshot first = SampleCluster.sight().heard(stale);
+        WatchedCluster stale =
+                SampleCluster.sight(SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }")).cluster();
+        TopSnapshot first = SampleCluster.sight().withUpdate(stale);
 
-        assertThat(first.doubt()).isEmpty();
-        assertThat(first.at(Duration.ofSeconds(2)).heard(stale).doubt())
+        assertThat(first.stalenessWarning()).isEmpty();
+        assertThat(first.at(Duration.ofSeconds(2)).withUpdate(stale).stalenessWarning())
                 .contains("The picture may be out of date: 2 of 3 managers are unreachable");
-        assertThat(TopSnapshot.of(stale, Duration.ZERO).doubt()).isPresent();
+        assertThat(TopSnapshot.of(stale, Duration.ZERO).stalenessWarning()).isPresent();
     }
 
     @ParameterizedTest
@@ -275,6 +275,6 @@ class ScreenFrameTest {
     @ParameterizedTest
     @CsvSource({"abcdef, 6, abcdef", "abcdef, 5, abcd…", "日本語です, 6, 日本…", "a🚀b🚀c, 4, a🚀…", "abc, 0, ''"})
     void linesAreCutByColumns(String text, int width, String cut) {
-        assertThat(StyledLine.of(text).cut(width).print(false)).isEqualTo(cut);
+        assertThat(StyledLine.of(text).truncate(width).print(false)).isEqualTo(cut);
     }
 }

@@ -84,7 +84,7 @@ class UiServerTest extends TestWithManager {
     void passesNothingOnWithoutTheKey() throws IOException {
         assertThat(ask(LIST, "Host: 127.0.0.1", "{}")).startsWith("HTTP/1.1 401");
         assertThat(ask(LIST, withKey + "0", "{}")).startsWith("HTTP/1.1 401");
-        assertThat(ask(LIST, headersFor(server.addressForOnce()), "{}")).startsWith("HTTP/1.1 401");
+        assertThat(ask(LIST, headersFor(server.oneTimeAddress()), "{}")).startsWith("HTTP/1.1 401");
         assertThat(ask("POST /shell/start?id=1&task=web&word=sh&rows=9&columns=9", "Host: 127.0.0.1", ""))
                 .startsWith("HTTP/1.1 401");
         assertThat(ask(LIST, withKey.replace("127.0.0.1", "mure.example"), "{}")).startsWith("HTTP/1.1 403");
@@ -93,7 +93,7 @@ class UiServerTest extends TestWithManager {
 
     @Test
     void theAddressOnABrowsersCommandLineIsGoodOnce() throws IOException {
-        String once = headersFor(server.addressForOnce());
+        String once = headersFor(server.oneTimeAddress());
         assertThat(ask("POST /session", once, "")).endsWith("{\"key\":\"" + server.address().replaceAll(".*=", "")
                 + "\",\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"]}");
         assertThat(ask("POST /session", once, "")).startsWith("HTTP/1.1 401");

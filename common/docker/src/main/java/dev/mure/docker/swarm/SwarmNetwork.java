@@ -10,18 +10,18 @@ import java.util.List;
 public record SwarmNetwork(String name, String driver, List<Label> labels, Network network, boolean ipv6) {
 
     /** Prefix of the driver options that Swarm sets for internal use. */
-    private static final String OF_OVERLAY = "com.docker.network.driver.overlay.";
+    private static final String INTERNAL_OPTION_PREFIX = "com.docker.network.driver.overlay.";
 
     public static SwarmNetwork of(JsonObjectReader json) throws InvalidFieldException {
         List<JsonObjectReader> ranges = json.object("IPAM").objects("Config");
         Network network = Network.newBuilder()
-                .setSubnet(ranges.isEmpty() ? "" : ranges.getFirst().text("Subnet"))
+                .setSubnet(ranges.isEmpty() ? "" : ranges.getFirst().string("Subnet"))
                 .setInternal(json.isTrue("Internal"))
                 .setAttachable(json.isTrue("Attachable"))
-                .addAllOptions(json.labels("Options").stream().filter(option -> !option.getKey().startsWith(OF_OVERLAY))
+                .addAllOptions(json.labels("Options").stream().filter(option -> !option.getKey().startsWith(INTERNAL_OPTION_PREFIX))
                         .toList())
                 .build();
-        return new SwarmNetwork(json.text("Name"), json.text("Driver"), json.labels("Labels"), network,
+        return new SwarmNetwork(json.string("Name"), json.string("Driver"), json.labels("Labels"), network,
                 json.isTrue("EnableIPv6"));
     }
 

@@ -15,8 +15,8 @@ public record SwarmNode(String id, String hostname, boolean ready, String availa
 
     public static SwarmNode of(JsonObjectReader node) throws InvalidFieldException {
         JsonObjectReader description = node.object("Description");
-        return new SwarmNode(node.text("ID"), description.text("Hostname"),
-                node.object("Status").text("State").equals("ready"), node.object("Spec").text("Availability"),
+        return new SwarmNode(node.string("ID"), description.string("Hostname"),
+                node.object("Status").string("State").equals("ready"), node.object("Spec").string("Availability"),
                 node.object("Spec").labels("Labels"), description.object("Engine").labels("Labels"));
     }
 

@@ -21,20 +21,20 @@ public final class SwarmResponses {
 
     private SwarmResponses() {}
 
-    public static <T> T one(String body, Reader<T> reader) throws InvalidFieldException {
-        return reader.read(named("answer", body).object("answer"));
+    public static <T> T parseObject(String body, Reader<T> reader) throws InvalidFieldException {
+        return reader.read(parseAsField("answer", body).object("answer"));
     }
 
-    public static <T> List<T> list(String body, Reader<T> reader) throws InvalidFieldException {
+    public static <T> List<T> parseList(String body, Reader<T> reader) throws InvalidFieldException {
         List<T> values = new ArrayList<>();
-        for (JsonObjectReader element : named("answer", body).objects("answer")) {
+        for (JsonObjectReader element : parseAsField("answer", body).objects("answer")) {
             values.add(reader.read(element));
         }
         return values;
     }
 
     /** Parses JSON and wraps it in an object with a single field, so that errors refer to it by that field's name. */
-    static JsonObjectReader named(String name, String text) throws InvalidFieldException {
+    static JsonObjectReader parseAsField(String name, String text) throws InvalidFieldException {
         try {
             JsonObject json = new JsonObject();
             json.add(name, JsonParser.parseString(text));
@@ -45,14 +45,14 @@ public final class SwarmResponses {
     }
 
     /** Reads a config, or a secret without its content. */
-    public static CreateFileRequest file(JsonObjectReader json) throws InvalidFieldException {
+    public static CreateFileRequest readFile(JsonObjectReader json) throws InvalidFieldException {
         JsonObjectReader spec = json.object("Spec");
         try {
             return CreateFileRequest.newBuilder()
-                    .setName(spec.text("Name"))
+                    .setName(spec.string("Name"))
                     .addAllLabels(spec.labels("Labels"))
-                    .setData(ByteString.copyFrom(Base64.getDecoder().decode(spec.text("Data"))))
-                    .setTemplateDriver(spec.object("Templating").text("Name"))
+                    .setData(ByteString.copyFrom(Base64.getDecoder().decode(spec.string("Data"))))
+                    .setTemplateDriver(spec.object("Templating").string("Name"))
                     .build();
         } catch (IllegalArgumentException e) {
             throw new InvalidFieldException("Data", "Base64");

@@ -22,70 +22,70 @@ public final class SwarmService {
     public static final String LABEL = "mure.parked";
 
     /** A constraint that no node satisfies. It stops a global service, which cannot be scaled to 0 replicas. */
-    private static final String NOWHERE = "node.id==moved-to-mure";
+    private static final String UNSATISFIABLE_CONSTRAINT = "node.id==moved-to-mure";
 
     private final String id;
     private final long version;
     private final String updateState;
-    private final ServiceSpec present;
+    private final ServiceSpec current;
     private final JsonObject original;
-    private final SpecReader.Read read;
+    private final SpecReader.Result parsed;
     private final boolean parked;
     private final boolean returning;
     private final List<String> nodeIds;
 
     public SwarmService(JsonObjectReader service) throws InvalidFieldException {
         JsonObjectReader spec = service.object("Spec");
-        id = service.text("ID");
+        id = service.string("ID");
         version = service.object("Version").number("Index");
-        updateState = service.object("UpdateStatus").text("State");
-        present = SpecReader.service(spec.json()).spec();
+        updateState = service.object("UpdateStatus").string("State");
+        current = SpecReader.readService(spec.json()).spec();
         original = spec.json().deepCopy();
         parked = spec.object("Labels").has(LABEL);
-        JsonObjectReader note = SwarmResponses.named(LABEL, spec.object("Labels").text(LABEL)).object(LABEL);
-        returning = note.isTrue("Returning");
-        nodeIds = Stream.of(note.text("Nodes").split(",")).filter(node -> !node.isEmpty()).toList();
+        JsonObjectReader parkingData = SwarmResponses.parseAsField(LABEL, spec.object("Labels").string(LABEL)).object(LABEL);
+        returning = parkingData.isTrue("Returning");
+        nodeIds = Stream.of(parkingData.string("Nodes").split(",")).filter(node -> !node.isEmpty()).toList();
         if (parked) {
-            putBack(note);
+            restoreOriginal(parkingData);
         } else {
-            number(service.object("Endpoint").objects("Ports"));
+            pinAssignedPorts(service.object("Endpoint").objects("Ports"));
         }
-        read = SpecReader.service(original);
+        parsed = SpecReader.readService(original);
     }
 
-    private void putBack(JsonObjectReader note) throws InvalidFieldException {
-        if (!note.has("Mode")) {
-            throw new InvalidFieldException("label " + LABEL + " of service " + present.getName(),
+    private void restoreOriginal(JsonObjectReader parkingData) throws InvalidFieldException {
+        if (!parkingData.has("Mode")) {
+            throw new InvalidFieldException("label " + LABEL + " of service " + current.getName(),
                     "what 'mure import' wrote");
         }
-        part(original, "Labels").remove(LABEL);
-        original.add("Mode", note.object("Mode").json());
-        original.add("EndpointSpec", note.object("EndpointSpec").json());
-        part(original, "TaskTemplate").add("Placement", note.object("Placement").json());
+        childObject(original, "Labels").remove(LABEL);
+        original.add("Mode", parkingData.object("Mode").json());
+        original.add("EndpointSpec", parkingData.object("EndpointSpec").json());
+        childObject(original, "TaskTemplate").add("Placement", parkingData.object("Placement").json());
     }
 
     /**
      * Pins the port numbers that Swarm assigned. Clients depend on them, so they must stay the same in Mure and after a
      * reverse import.
      */
-    private void number(List<JsonObjectReader> published) throws InvalidFieldException {
+    private void pinAssignedPorts(List<JsonObjectReader> published) throws InvalidFieldException {
         List<JsonObjectReader> ports = new JsonObjectReader(original).object("EndpointSpec").objects("Ports");
-        Set<String> taken = new HashSet<>();
+        Set<String> usedPorts = new HashSet<>();
         for (JsonObjectReader port : ports) {
-            taken.add(key(port, "PublishedPort"));
+            usedPorts.add(portKey(port, "PublishedPort"));
         }
         for (JsonObjectReader port : ports) {
-            for (JsonObjectReader chosen : published) {
-                if (port.number("PublishedPort") == 0 && key(port, "TargetPort").equals(key(chosen, "TargetPort"))
-                        && taken.add(key(chosen, "PublishedPort"))) {
-                    port.json().addProperty("PublishedPort", chosen.number("PublishedPort"));
+            for (JsonObjectReader assigned : published) {
+                if (port.number("PublishedPort") == 0 && portKey(port, "TargetPort").equals(portKey(assigned, "TargetPort"))
+                        && usedPorts.add(portKey(assigned, "PublishedPort"))) {
+                    port.json().addProperty("PublishedPort", assigned.number("PublishedPort"));
                 }
             }
         }
     }
 
-    private static String key(JsonObjectReader port, String number) throws InvalidFieldException {
-        return port.number(number) + "/" + port.text("Protocol") + "/" + port.text("PublishMode");
+    private static String portKey(JsonObjectReader port, String numberField) throws InvalidFieldException {
+        return port.number(numberField) + "/" + port.string("Protocol") + "/" + port.string("PublishMode");
     }
 
     public String id() {
@@ -93,7 +93,7 @@ public final class SwarmService {
     }
 
     public String name() {
-        return present.getName();
+        return current.getName();
     }
 
     /** Returns the version that an update request must specify. */
@@ -103,12 +103,12 @@ public final class SwarmService {
 
     /** Returns the spec as its owner defined it, without the changes made by parking. */
     public ServiceSpec spec() {
-        return read.spec();
+        return parsed.spec();
     }
 
     /** Returns the spec's fields that Mure does not support. */
     public List<String> unknownFields() {
-        return read.unknown();
+        return parsed.unknown();
     }
 
     /** True if an update is in progress or paused, in which case not all tasks run the current spec. */
@@ -128,13 +128,13 @@ public final class SwarmService {
 
     /** True if the current spec makes Swarm run no tasks. */
     public boolean isStopped() {
-        return present.hasGlobal()
-                ? present.getTask().getPlacement().getConstraintsList().contains(NOWHERE)
-                : presentReplicas() == 0;
+        return current.hasGlobal()
+                ? current.getTask().getPlacement().getConstraintsList().contains(UNSATISFIABLE_CONSTRAINT)
+                : currentReplicas() == 0;
     }
 
-    public int presentReplicas() {
-        return present.getReplicated().getReplicas();
+    public int currentReplicas() {
+        return current.getReplicated().getReplicas();
     }
 
     /** Returns the nodes that hold the data of a parked service's slots, in slot order. */
@@ -147,69 +147,69 @@ public final class SwarmService {
      *
      * @param reversing true if this update starts a reverse import
      */
-    public String stopped(List<String> nodes, boolean back) {
-        JsonObject spec = noted(nodes, back);
-        part(spec, "EndpointSpec").remove("Ports");
-        limit(spec, 0, present.hasGlobal() ? List.of(NOWHERE) : List.of());
+    public String stoppedSpec(List<String> nodes, boolean reversing) {
+        JsonObject spec = withParkingLabel(nodes, reversing);
+        childObject(spec, "EndpointSpec").remove("Ports");
+        restrict(spec, 0, current.hasGlobal() ? List.of(UNSATISFIABLE_CONSTRAINT) : List.of());
         return spec.toString();
     }
 
     /**
      * Returns the JSON spec for a reverse import: the original spec, which keeps the label until its tasks are running.
      */
-    public String resumed() {
-        return noted(nodeIds, true).toString();
+    public String resumedSpec() {
+        return withParkingLabel(nodeIds, true).toString();
     }
 
     /**
      * Like {@link #resumedSpec}, but with the given number of replicas, and with additional constraints instead of
      * placement preferences.
      */
-    public String steered(int replicas, List<String> constraints) {
-        JsonObject spec = noted(nodeIds, true);
+    public String constrainedSpec(int replicas, List<String> constraints) {
+        JsonObject spec = withParkingLabel(nodeIds, true);
         placement(spec).remove("Preferences");
-        limit(spec, replicas, constraints);
+        restrict(spec, replicas, constraints);
         return spec.toString();
     }
 
     /** Returns the original JSON spec, without the label. */
-    public String restored() {
+    public String restoredSpec() {
         return original.toString();
     }
 
-    private JsonObject noted(List<String> nodes, boolean back) {
+    private JsonObject withParkingLabel(List<String> nodes, boolean reversing) {
         JsonObject spec = original.deepCopy();
-        JsonObject note = new JsonObject();
-        note.add("Mode", part(spec, "Mode"));
-        note.add("EndpointSpec", part(spec, "EndpointSpec"));
-        note.add("Placement", placement(spec));
-        note.addProperty("Nodes", String.join(",", nodes));
-        note.addProperty("Returning", back);
-        part(spec, "Labels").addProperty(LABEL, note.toString());
+        JsonObject parkingData = new JsonObject();
+        parkingData.add("Mode", childObject(spec, "Mode"));
+        parkingData.add("EndpointSpec", childObject(spec, "EndpointSpec"));
+        parkingData.add("Placement", placement(spec));
+        parkingData.addProperty("Nodes", String.join(",", nodes));
+        parkingData.addProperty("Returning", reversing);
+        childObject(spec, "Labels").addProperty(LABEL, parkingData.toString());
         return spec;
     }
 
-    private void limit(JsonObject spec, int replicas, List<String> constraints) {
-        if (!present.hasGlobal()) {
-            part(part(spec, "Mode"), "Replicated").addProperty("Replicas", replicas);
+    private void restrict(JsonObject spec, int replicas, List<String> constraints) {
+        if (!current.hasGlobal()) {
+            childObject(childObject(spec, "Mode"), "Replicated").addProperty("Replicas", replicas);
         }
         if (!constraints.isEmpty()) {
-            JsonArray all = new JsonArray();
-            spec().getTask().getPlacement().getConstraintsList().forEach(all::add);
-            constraints.forEach(all::add);
-            placement(spec).add("Constraints", all);
+            JsonArray combined = new JsonArray();
+            spec().getTask().getPlacement().getConstraintsList().forEach(combined::add);
+            constraints.forEach(combined::add);
+            placement(spec).add("Constraints", combined);
         }
     }
 
     private static JsonObject placement(JsonObject spec) {
-        return part(part(spec, "TaskTemplate"), "Placement");
+        return childObject(childObject(spec, "TaskTemplate"), "Placement");
     }
 
     /** Returns the named child object, creating it if it is absent. */
-    private static JsonObject part(JsonObject whole, String name) {
-        if (!(whole.get(name) instanceof JsonObject)) {
-            whole.add(name, new JsonObject());
+    private static JsonObject childObject(JsonObject parent, String name) {
+        if (!(parent.get(name) instanceof JsonObject)) {
+            parent.add(name, new JsonObject());
         }
-        return whole.getAsJsonObject(name);
+        return parent.getAsJsonObject(name);
     }
 }

@@ -28,10 +28,10 @@ public record UnreadableService(String name, String stack, List<String> networks
         List<String> networks = new ArrayList<>();
         for (JsonObjectReader holder : List.of(spec.object("TaskTemplate"), spec)) {
             for (JsonObjectReader network : holder.objects("Networks")) {
-                networks.add(network.text("Target"));
+                networks.add(network.string("Target"));
             }
         }
-        return new UnreadableService(spec.text("Name"), spec.object("Labels").text(StackLabel.KEY),
+        return new UnreadableService(spec.string("Name"), spec.object("Labels").string(StackLabel.KEY),
                 List.copyOf(networks), String.valueOf(cause.getMessage()));
     }
 }

@@ -25,7 +25,7 @@ public record OverlayDescription(String id, String name, Instant created, Pool p
             }
             if (gateway.isEmpty()) {
                 // Each node has its own gateway.
-                pool.leaveOut("Gateway", "");
+                pool.putOmitted("Gateway", "");
             } else {
                 pool.put("Gateway", gateway);
             }

@@ -7,15 +7,15 @@ package dev.mure.node.docker;
 public final class SwarmMembership {
 
     /** Installers match this sentence to detect that the node needs no setup. */
-    private static final String MEMBER = "This node is already part of a swarm.";
+    private static final String ALREADY_MEMBER = "This node is already part of a swarm.";
 
     private SwarmMembership() {}
 
     /** @param command {@code init}, {@code join} or {@code leave} */
-    public static String refusal(String command) {
+    public static String rejectionMessage(String command) {
         return switch (command) {
-            case "init" -> MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm init\" to create another.";
-            case "join" -> MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm join\" to join another.";
+            case "init" -> ALREADY_MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm init\" to create another.";
+            case "join" -> ALREADY_MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm join\" to join another.";
             case "leave" -> "This node is part of a Mure swarm. Use \"mure swarm leave\" on the node to leave it.";
             default -> throw new IllegalArgumentException(command);
         };

@@ -25,17 +25,17 @@ final class CredentialHelper {
     private static final String PREFIX = "docker-credential-";
     private static final String NOT_FOUND = "credentials not found in native keychain";
     /** The username that marks a login whose secret is an identity token. */
-    private static final String TOKEN = "<token>";
-    private static final int MAX_ANSWER = 1 << 16;
+    private static final String TOKEN_USERNAME = "<token>";
+    private static final int MAX_RESPONSE_BYTES = 1 << 16;
 
-    private final Path program;
+    private final Path executable;
     private final Map<String, String> environment;
-    private final Duration limit;
+    private final Duration timeout;
 
-    private CredentialHelper(Path program, Map<String, String> environment, Duration limit) {
-        this.program = program;
+    private CredentialHelper(Path executable, Map<String, String> environment, Duration timeout) {
+        this.executable = executable;
         this.environment = environment;
-        this.limit = limit;
+        this.timeout = timeout;
     }
 
     /**
@@ -45,16 +45,16 @@ final class CredentialHelper {
      *     helper
      * @param timeout the maximum time to wait for the helper's response
      */
-    static Optional<CredentialHelper> find(String name, Map<String, String> environment, Duration limit) {
+    static Optional<CredentialHelper> find(String name, Map<String, String> environment, Duration timeout) {
         return Stream.of(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
                 .filter(directory -> !directory.isEmpty() && name.indexOf('/') < 0)
                 .map(directory -> Path.of(directory, PREFIX + name))
                 .filter(Files::isExecutable)
                 .findFirst()
-                .map(program -> new CredentialHelper(program, environment, limit));
+                .map(executable -> new CredentialHelper(executable, environment, timeout));
     }
 
-    static String programName(String name) {
+    static String executableName(String name) {
         return PREFIX + name;
     }
 
@@ -65,60 +65,60 @@ final class CredentialHelper {
      */
     Optional<StoredLogin> get(String key) throws IOException, InterruptedException {
         ProcessBuilder command =
-                new ProcessBuilder(program.toString(), "get").redirectError(ProcessBuilder.Redirect.DISCARD);
+                new ProcessBuilder(executable.toString(), "get").redirectError(ProcessBuilder.Redirect.DISCARD);
         command.environment().putAll(environment);
         Process process = command.start();
-        FutureTask<String> answer = new FutureTask<>(() -> talk(process, key));
-        Thread.ofVirtual().name("credential-helper").start(answer);
+        FutureTask<String> response = new FutureTask<>(() -> exchange(process, key));
+        Thread.ofVirtual().name("credential-helper").start(response);
         try {
-            String text = answer.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            String output = response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             if (process.waitFor() == 0) {
-                return Optional.of(login(text)).filter(login -> !login.isEmpty());
+                return Optional.of(parseLogin(output)).filter(login -> !login.isEmpty());
             }
-            if (text.contains(NOT_FOUND)) {
+            if (output.contains(NOT_FOUND)) {
                 return Optional.empty();
             }
-            throw failed("it says: " + text.strip().lines().findFirst().orElse("nothing"));
+            throw failure("it says: " + output.strip().lines().findFirst().orElse("nothing"));
         } catch (TimeoutException e) {
-            throw failed("no answer within " + limit.toSeconds() + " s");
+            throw failure("no answer within " + timeout.toSeconds() + " s");
         } catch (ExecutionException e) {
-            throw failed(String.valueOf(e.getCause()));
+            throw failure(String.valueOf(e.getCause()));
         } finally {
             process.destroyForcibly();
         }
     }
 
-    private static String talk(Process process, String key) throws IOException {
+    private static String exchange(Process process, String key) throws IOException {
         try (OutputStream in = process.getOutputStream()) {
             in.write(key.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             // A helper that does not read all of its input may still respond.
         }
-        return new String(process.getInputStream().readNBytes(MAX_ANSWER), StandardCharsets.UTF_8);
+        return new String(process.getInputStream().readNBytes(MAX_RESPONSE_BYTES), StandardCharsets.UTF_8);
     }
 
-    private StoredLogin login(String answer) throws IOException {
-        Map<String, String> texts = new HashMap<>();
-        try (JsonReader in = new JsonReader(new StringReader(answer))) {
+    private StoredLogin parseLogin(String response) throws IOException {
+        Map<String, String> fields = new HashMap<>();
+        try (JsonReader in = new JsonReader(new StringReader(response))) {
             in.beginObject();
             while (in.hasNext()) {
                 String name = in.nextName();
                 if (in.peek() == JsonToken.STRING) {
-                    texts.put(name, in.nextString());
+                    fields.put(name, in.nextString());
                 } else {
                     in.skipValue();
                 }
             }
         } catch (IOException | IllegalStateException e) {
             // Omit the cause, because it may quote the response.
-            throw failed("its answer is not JSON");
+            throw failure("its answer is not JSON");
         }
-        String username = texts.getOrDefault("Username", "");
-        String secret = texts.getOrDefault("Secret", "");
-        return username.equals(TOKEN) ? new StoredLogin("", "", secret) : new StoredLogin(username, secret, "");
+        String username = fields.getOrDefault("Username", "");
+        String secret = fields.getOrDefault("Secret", "");
+        return username.equals(TOKEN_USERNAME) ? new StoredLogin("", "", secret) : new StoredLogin(username, secret, "");
     }
 
-    private IOException failed(String why) {
-        return new IOException("the credential helper " + program.getFileName() + " failed: " + why);
+    private IOException failure(String reason) {
+        return new IOException("the credential helper " + executable.getFileName() + " failed: " + reason);
     }
 }

@@ -43,7 +43,7 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
     /** Returns the host of a registry key. Older clients wrote keys as {@code https://HOST/v1/}. */
     private static String host(String key) {
         String host = key.replaceFirst("^https?://", "").replaceFirst("/.*", "");
-        return host.equals(RegistryName.HUB) ? RegistryName.OLD_HUB : host;
+        return host.equals(RegistryName.HUB) ? RegistryName.LEGACY_HUB : host;
     }
 
     /**
@@ -62,8 +62,8 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
             in.beginObject();
             while (in.hasNext()) {
                 switch (in.nextName()) {
-                    case "auths" -> eachOf(in, registry -> auths.put(registry, login(in, registry)));
-                    case "credHelpers" -> eachOf(in, registry -> helpers.put(registry, in.nextString()));
+                    case "auths" -> forEachMember(in, registry -> auths.put(registry, login(in, registry)));
+                    case "credHelpers" -> forEachMember(in, registry -> helpers.put(registry, in.nextString()));
                     case "credsStore" -> store = in.nextString();
                     default -> in.skipValue();
                 }
@@ -77,55 +77,55 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
     }
 
     /** Reads the value of one member of a JSON object. */
-    private interface Member {
+    private interface MemberReader {
         void read(String name) throws IOException;
     }
 
-    private static void eachOf(JsonReader in, Member member) throws IOException {
+    private static void forEachMember(JsonReader in, MemberReader reader) throws IOException {
         if (in.peek() == JsonToken.NULL) {
             in.nextNull();
             return;
         }
         in.beginObject();
         while (in.hasNext()) {
-            member.read(in.nextName());
+            reader.read(in.nextName());
         }
         in.endObject();
     }
 
     private static StoredLogin login(JsonReader in, String registry) throws IOException {
-        Map<String, String> texts = new HashMap<>();
-        eachOf(in, name -> {
+        Map<String, String> fields = new HashMap<>();
+        forEachMember(in, name -> {
             if (in.peek() == JsonToken.STRING) {
-                texts.put(name, in.nextString());
+                fields.put(name, in.nextString());
             } else {
                 in.skipValue();
             }
         });
-        String token = texts.getOrDefault("identitytoken", "");
-        String packed = texts.getOrDefault("auth", "").strip();
-        if (packed.isEmpty()) {
-            return new StoredLogin(texts.getOrDefault("username", ""), texts.getOrDefault("password", ""), token);
+        String token = fields.getOrDefault("identitytoken", "");
+        String encoded = fields.getOrDefault("auth", "").strip();
+        if (encoded.isEmpty()) {
+            return new StoredLogin(fields.getOrDefault("username", ""), fields.getOrDefault("password", ""), token);
         }
-        String unpacked = unpacked(packed, registry);
-        int colon = unpacked.indexOf(':');
+        String decoded = decodeAuth(encoded, registry);
+        int colon = decoded.indexOf(':');
         if (colon <= 0) {
-            throw noLogin(registry);
+            throw invalidAuth(registry);
         }
-        return new StoredLogin(unpacked.substring(0, colon), unpacked.substring(colon + 1).replaceAll("\0+$", ""),
+        return new StoredLogin(decoded.substring(0, colon), decoded.substring(colon + 1).replaceAll("\0+$", ""),
                 token);
     }
 
-    private static String unpacked(String packed, String registry) throws IOException {
+    private static String decodeAuth(String encoded, String registry) throws IOException {
         try {
-            return new String(Base64.getDecoder().decode(packed), StandardCharsets.UTF_8);
+            return new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
         } catch (IllegalArgumentException e) {
-            throw noLogin(registry);
+            throw invalidAuth(registry);
         }
     }
 
     /** Returns the error for an invalid login. It has no cause, because the cause would quote the credentials. */
-    private static IOException noLogin(String registry) {
+    private static IOException invalidAuth(String registry) {
         return new IOException(
                 "\"auth\" of " + registry + " is no login: run '" + RegistryName.loginCommand(registry) + "' again");
     }

@@ -17,22 +17,22 @@ import java.util.Optional;
 public final class DockerLogins {
 
     /** Generous, because some helpers prompt the user for a password. */
-    private static final Duration HELPER_LIMIT = Duration.ofSeconds(30);
+    private static final Duration HELPER_TIMEOUT = Duration.ofSeconds(30);
 
     /** An instance without any logins. */
-    public static final DockerLogins NONE = new DockerLogins(Path.of("/nonexistent"), "", Map.of(), HELPER_LIMIT);
+    public static final DockerLogins NONE = new DockerLogins(Path.of("/nonexistent"), "", Map.of(), HELPER_TIMEOUT);
 
-    private static final String VARIABLE = "DOCKER_AUTH_CONFIG";
+    private static final String AUTH_CONFIG_VARIABLE = "DOCKER_AUTH_CONFIG";
     private static final String HOME = "HOME";
     private static final String PATH = "PATH";
     /** Appended to PATH, because a service manager's PATH may lack directories that a shell would search. */
-    private static final String USUAL_DIRECTORIES =
+    private static final String DEFAULT_PATH =
             "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin";
 
     private final Path file;
-    private final String inVariable;
+    private final String inlineConfig;
     private final Map<String, String> helperEnvironment;
-    private final Duration helperLimit;
+    private final Duration helperTimeout;
 
     /**
      * Creates an instance for one config directory.
@@ -42,11 +42,11 @@ public final class DockerLogins {
      * @param helperEnvironment {@code HOME} and {@code PATH} for the credential helpers, which use them to find their
      *     data and other executables
      */
-    DockerLogins(Path directory, String inVariable, Map<String, String> helperEnvironment, Duration helperLimit) {
+    DockerLogins(Path directory, String inlineConfig, Map<String, String> helperEnvironment, Duration helperTimeout) {
         this.file = directory.resolve("config.json");
-        this.inVariable = inVariable;
+        this.inlineConfig = inlineConfig;
         this.helperEnvironment = Map.copyOf(helperEnvironment);
-        this.helperLimit = helperLimit;
+        this.helperTimeout = helperTimeout;
     }
 
     /**
@@ -54,14 +54,14 @@ public final class DockerLogins {
      * {@code ~/.docker}. A system service has no {@code HOME}.
      */
     public static DockerLogins of(Map<String, String> environment) {
-        String given = environment.getOrDefault(HOME, "");
-        String home = given.isEmpty() ? System.getProperty("user.home", "/") : given;
-        String chosen = environment.getOrDefault("DOCKER_CONFIG", "");
-        String directories = environment.getOrDefault(PATH, "");
-        return new DockerLogins(chosen.isEmpty() ? Path.of(home, ".docker") : Path.of(chosen),
-                environment.getOrDefault(VARIABLE, ""),
-                Map.of(HOME, home, PATH, directories.isEmpty() ? USUAL_DIRECTORIES : directories + ":" + USUAL_DIRECTORIES),
-                HELPER_LIMIT);
+        String homeVariable = environment.getOrDefault(HOME, "");
+        String home = homeVariable.isEmpty() ? System.getProperty("user.home", "/") : homeVariable;
+        String configDirectory = environment.getOrDefault("DOCKER_CONFIG", "");
+        String searchPath = environment.getOrDefault(PATH, "");
+        return new DockerLogins(configDirectory.isEmpty() ? Path.of(home, ".docker") : Path.of(configDirectory),
+                environment.getOrDefault(AUTH_CONFIG_VARIABLE, ""),
+                Map.of(HOME, home, PATH, searchPath.isEmpty() ? DEFAULT_PATH : searchPath + ":" + DEFAULT_PATH),
+                HELPER_TIMEOUT);
     }
 
     /**
@@ -71,18 +71,18 @@ public final class DockerLogins {
      * @throws IOException if the lookup fails; the message is one line for the user
      */
     public Optional<StoredLogin> find(String registry) throws IOException, InterruptedException {
-        Optional<IOException> trouble = Optional.empty();
+        Optional<IOException> inlineError = Optional.empty();
         try {
-            Optional<StoredLogin> found = DockerConfig.parse(inVariable).login(registry);
+            Optional<StoredLogin> found = DockerConfig.parse(inlineConfig).login(registry);
             if (found.isPresent()) {
                 return found;
             }
         } catch (IOException e) {
-            trouble = Optional.of(new IOException("$" + VARIABLE + ": " + e.getMessage(), e));
+            inlineError = Optional.of(new IOException("$" + AUTH_CONFIG_VARIABLE + ": " + e.getMessage(), e));
         }
         Optional<StoredLogin> found = findInFile(registry);
-        if (found.isEmpty() && trouble.isPresent()) {
-            throw trouble.get();
+        if (found.isEmpty() && inlineError.isPresent()) {
+            throw inlineError.get();
         }
         return found;
     }
@@ -105,9 +105,9 @@ public final class DockerLogins {
     }
 
     private CredentialHelper helper(String name, String registry) throws IOException {
-        return CredentialHelper.find(name, helperEnvironment, helperLimit)
+        return CredentialHelper.find(name, helperEnvironment, helperTimeout)
                 .orElseThrow(
-                        () -> new IOException(file + ": the credential helper " + CredentialHelper.programName(name)
+                        () -> new IOException(file + ": the credential helper " + CredentialHelper.executableName(name)
                                 + " is not installed: install it, or take its name out and run '"
                                 + RegistryName.loginCommand(registry) + "'"));
     }

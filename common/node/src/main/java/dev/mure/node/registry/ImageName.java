@@ -21,8 +21,8 @@ public record ImageName(String name, Optional<String> tag, Optional<String> dige
     }
 
     /** Returns this reference pinned to the digest; unchanged if it already has a digest. */
-    public ImageName pinnedTo(String wanted) {
-        return digest.isPresent() ? this : new ImageName(name, tag, Optional.of(wanted));
+    public ImageName pinnedTo(String newDigest) {
+        return digest.isPresent() ? this : new ImageName(name, tag, Optional.of(newDigest));
     }
 
     /** Returns this reference without its digest, so that it denotes the tag's current image. */
@@ -39,7 +39,7 @@ public record ImageName(String name, Optional<String> tag, Optional<String> dige
     }
 
     /** True if both references are in the same repository: `web` is `docker.io/library/web`. */
-    public boolean isOfRepository(ImageName other) {
+    public boolean hasSameRepository(ImageName other) {
         return repository().equals(other.repository());
     }
 
@@ -57,14 +57,14 @@ public record ImageName(String name, Optional<String> tag, Optional<String> dige
      * Returns the fully qualified reference, with the defaults that engines add: {@code web} becomes
      * {@code docker.io/library/web:latest}.
      */
-    public String full() {
-        String exact = reference().substring(name.length());
-        return repository() + (exact.isEmpty() ? ":latest" : exact);
+    public String fullyQualified() {
+        String suffix = reference().substring(name.length());
+        return repository() + (suffix.isEmpty() ? ":latest" : suffix);
     }
 
     /** True if two references are equal once fully qualified. */
-    public static boolean same(String some, String other) {
-        return some.equals(other) || parse(some).full().equals(parse(other).full());
+    public static boolean isSameImage(String reference, String other) {
+        return reference.equals(other) || parse(reference).fullyQualified().equals(parse(other).fullyQualified());
     }
 
     /** Returns the repository path within the registry: {@code library/web} for {@code web}. */

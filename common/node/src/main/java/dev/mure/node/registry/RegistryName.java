@@ -6,8 +6,8 @@ public final class RegistryName {
     /** The default registry, Docker Hub. */
     public static final String HUB = "docker.io";
 
-    static final String OLD_HUB = "index.docker.io";
-    private static final String HUB_ADDRESS = "https://" + OLD_HUB + "/v1/";
+    static final String LEGACY_HUB = "index.docker.io";
+    private static final String HUB_ADDRESS = "https://" + LEGACY_HUB + "/v1/";
 
     private RegistryName() {}
 
@@ -17,14 +17,14 @@ public final class RegistryName {
      */
     public static String of(String image) {
         int slash = image.indexOf('/');
-        String first = slash < 0 ? "" : image.substring(0, slash);
-        return isHost(first) && !first.equals(OLD_HUB) ? first : HUB;
+        String firstComponent = slash < 0 ? "" : image.substring(0, slash);
+        return isHost(firstComponent) && !firstComponent.equals(LEGACY_HUB) ? firstComponent : HUB;
     }
 
     /** True if the part before the first slash is a registry host; otherwise it is a user name. */
-    static boolean isHost(String first) {
-        return first.indexOf('.') >= 0 || first.indexOf(':') >= 0 || first.equals("localhost")
-                || first.chars().anyMatch(Character::isUpperCase);
+    static boolean isHost(String firstComponent) {
+        return firstComponent.indexOf('.') >= 0 || firstComponent.indexOf(':') >= 0 || firstComponent.equals("localhost")
+                || firstComponent.chars().anyMatch(Character::isUpperCase);
     }
 
     /**

@@ -11,70 +11,70 @@ final class ActionParser {
     private static final int MAX_DEPTH = 100;
 
     private final String source;
-    private final Set<String> moreFunctions;
-    private final List<List<String>> fieldsOfDot = new ArrayList<>();
-    private int at;
+    private final Set<String> customFunctions;
+    private final List<List<String>> dotFieldPaths = new ArrayList<>();
+    private int position;
     private int depth;
 
     /**
      * @param customFunctions the names of functions that are specific to this template
      */
-    ActionParser(String source, Set<String> moreFunctions) {
+    ActionParser(String source, Set<String> customFunctions) {
         this.source = source;
-        this.moreFunctions = moreFunctions;
+        this.customFunctions = customFunctions;
     }
 
     /** Consumes the token if it comes next. */
-    boolean take(String word) {
-        skipBlanks();
-        int end = at + word.length();
-        boolean comes = source.startsWith(word, at)
+    boolean consume(String token) {
+        skipWhitespace();
+        int end = position + token.length();
+        boolean matches = source.startsWith(token, position)
                 && (end == source.length() || !isNamePart(source.charAt(end)) || !isNamePart(source.charAt(end - 1)));
-        at = comes ? end : at;
-        return comes;
+        position = matches ? end : position;
+        return matches;
     }
 
     /**
      * Consumes and returns the next variable if it is the target of an assignment; otherwise returns an empty string.
      */
-    String assigned() {
-        skipBlanks();
-        int start = at;
-        if (at < source.length() && source.charAt(at) == '$') {
-            String name = variable();
-            skipBlanks();
-            if (source.startsWith(":=", at) || source.startsWith("=", at) || source.startsWith(",", at)) {
+    String parseAssignmentTarget() {
+        skipWhitespace();
+        int start = position;
+        if (position < source.length() && source.charAt(position) == '$') {
+            String name = parseVariable();
+            skipWhitespace();
+            if (source.startsWith(":=", position) || source.startsWith("=", position) || source.startsWith(",", position)) {
                 return name;
             }
         }
-        at = start;
+        position = start;
         return "";
     }
 
     /** Parses the rest of the action as one pipeline; rejects an empty action. */
-    Expression last() {
-        Expression value = pipeline();
-        end();
+    Expression parseRemainder() {
+        Expression value = parsePipeline();
+        expectEnd();
         return value;
     }
 
     /** Returns the field paths on the dot that have been parsed so far. */
-    List<List<String>> fieldsOfDot() {
-        return fieldsOfDot;
+    List<List<String>> dotFieldPaths() {
+        return dotFieldPaths;
     }
 
     /** Rejects any remaining input. */
-    void end() {
-        skipBlanks();
-        if (at < source.length()) {
-            throw new IllegalArgumentException("unexpected '" + source.substring(at).strip() + "'");
+    void expectEnd() {
+        skipWhitespace();
+        if (position < source.length()) {
+            throw new IllegalArgumentException("unexpected '" + source.substring(position).strip() + "'");
         }
     }
 
-    private Expression pipeline() {
-        Expression value = command(null);
-        while (take("|")) {
-            value = command(value);
+    private Expression parsePipeline() {
+        Expression value = parseCommand(null);
+        while (consume("|")) {
+            value = parseCommand(value);
         }
         return value;
     }
@@ -84,27 +84,27 @@ final class ActionParser {
      *
      * @param piped the previous stage of the pipeline, passed as the last argument
      */
-    private Expression command(@Nullable Expression piped) {
-        skipBlanks();
-        int start = at;
+    private Expression parseCommand(@Nullable Expression piped) {
+        skipWhitespace();
+        int start = position;
         if (isAtEnd()) {
             throw new IllegalArgumentException("an empty action");
         }
-        String function = isLetter(source.charAt(at)) ? name() : "";
+        String function = isLetter(source.charAt(position)) ? parseName() : "";
         if (function.isEmpty() || isConstant(function)) {
-            at = start;
-            Expression value = operand();
-            String text = source.substring(start, at);
-            skipBlanks();
+            position = start;
+            Expression value = parseOperand();
+            String text = source.substring(start, position);
+            skipWhitespace();
             if (piped != null || !isAtEnd()) {
                 throw new IllegalArgumentException("'" + text + "' is not a function");
             }
             return value;
         }
-        TemplateFunctions.requireKnown(function, moreFunctions);
+        TemplateFunctions.requireKnown(function, customFunctions);
         List<Expression> arguments = new ArrayList<>();
-        for (skipBlanks(); !isAtEnd(); skipBlanks()) {
-            arguments.add(operand());
+        for (skipWhitespace(); !isAtEnd(); skipWhitespace()) {
+            arguments.add(parseOperand());
         }
         if (piped != null) {
             arguments.add(piped);
@@ -112,102 +112,102 @@ final class ActionParser {
         return new Expression.Call(function, List.copyOf(arguments));
     }
 
-    private Expression operand() {
-        char first = source.charAt(at);
+    private Expression parseOperand() {
+        char first = source.charAt(position);
         if (first == '(') {
-            at++;
+            position++;
             if (++depth > MAX_DEPTH) {
                 throw new IllegalArgumentException("too many parentheses in each other");
             }
-            Expression inner = pipeline();
+            Expression inner = parsePipeline();
             depth--;
-            if (!take(")")) {
+            if (!consume(")")) {
                 throw new IllegalArgumentException("'(' without ')'");
             }
-            return fields(at, inner);
+            return parseFields(position, inner);
         }
         if (first == '.') {
-            char next = at + 1 < source.length() ? source.charAt(at + 1) : ' ';
-            return isNamePart(next) || next == '.' ? fields(at, new Expression.Dot()) : dot();
+            char next = position + 1 < source.length() ? source.charAt(position + 1) : ' ';
+            return isNamePart(next) || next == '.' ? parseFields(position, new Expression.Dot()) : parseDot();
         }
         if (first == '$') {
-            int start = at;
-            return fields(start, new Expression.Variable(variable()));
+            int start = position;
+            return parseFields(start, new Expression.Variable(parseVariable()));
         }
-        return first == '"' || first == '`' ? new Expression.Literal(text(first)) : constant();
+        return first == '"' || first == '`' ? new Expression.Literal(parseString(first)) : parseConstant();
     }
 
-    private Expression dot() {
-        at++;
+    private Expression parseDot() {
+        position++;
         return new Expression.Dot();
     }
 
     /** Parses the chain of field accesses that follows a value. */
-    private Expression fields(int start, Expression of) {
-        Expression value = of;
+    private Expression parseFields(int start, Expression target) {
+        Expression value = target;
         List<String> names = new ArrayList<>();
-        while (at < source.length() && source.charAt(at) == '.') {
-            at++;
-            String name = name();
+        while (position < source.length() && source.charAt(position) == '.') {
+            position++;
+            String name = parseName();
             if (name.isEmpty()) {
-                throw new IllegalArgumentException("'" + word(start) + "' is not a field");
+                throw new IllegalArgumentException("'" + tokenAt(start) + "' is not a field");
             }
             names.add(name);
             value = new Expression.Field(value, name);
         }
-        if (of instanceof Expression.Dot) {
-            fieldsOfDot.add(names);
+        if (target instanceof Expression.Dot) {
+            dotFieldPaths.add(names);
         }
         return value;
     }
 
-    private String variable() {
-        at++;
-        return "$" + name();
+    private String parseVariable() {
+        position++;
+        return "$" + parseName();
     }
 
-    private String text(char quote) {
+    private String parseString(char quote) {
         StringBuilder text = new StringBuilder();
-        for (at++; at < source.length() && source.charAt(at) != quote; at++) {
-            char character = source.charAt(at);
-            if (character == '\\' && quote == '"' && at + 1 < source.length()) {
-                character = switch (source.charAt(++at)) {
+        for (position++; position < source.length() && source.charAt(position) != quote; position++) {
+            char character = source.charAt(position);
+            if (character == '\\' && quote == '"' && position + 1 < source.length()) {
+                character = switch (source.charAt(++position)) {
                     case 'n' -> '\n';
                     case 't' -> '\t';
-                    default -> source.charAt(at);
+                    default -> source.charAt(position);
                 };
             }
             text.append(character);
         }
-        at++;
+        position++;
         return text.toString();
     }
 
-    private Expression constant() {
-        int start = at;
-        String word = word(start);
-        at += word.length();
-        if (isConstant(word)) {
-            return new Expression.Literal(word.equals("nil") ? null : Boolean.valueOf(word));
+    private Expression parseConstant() {
+        int start = position;
+        String token = tokenAt(start);
+        position += token.length();
+        if (isConstant(token)) {
+            return new Expression.Literal(token.equals("nil") ? null : Boolean.valueOf(token));
         }
         try {
-            if (word.indexOf('e') >= 0 || word.indexOf('E') >= 0) {
+            if (token.indexOf('e') >= 0 || token.indexOf('E') >= 0) {
                 throw new NumberFormatException("an exponent could make it endless");
             }
-            BigDecimal number = new BigDecimal(word);
-            return new Expression.Literal(word.indexOf('.') < 0 ? (Object) number.longValueExact() : number);
+            BigDecimal number = new BigDecimal(token);
+            return new Expression.Literal(token.indexOf('.') < 0 ? (Object) number.longValueExact() : number);
         } catch (ArithmeticException | NumberFormatException e) {
-            throw new IllegalArgumentException("'" + word + "' is neither a field (.Name) nor a string nor a number",
+            throw new IllegalArgumentException("'" + token + "' is neither a field (.Name) nor a string nor a number",
                     e);
         }
     }
 
-    private static boolean isConstant(String word) {
-        return word.equals("true") || word.equals("false") || word.equals("nil");
+    private static boolean isConstant(String token) {
+        return token.equals("true") || token.equals("false") || token.equals("nil");
     }
 
     /** Returns the text up to the next whitespace, pipe or closing parenthesis. */
-    private String word(int start) {
+    private String tokenAt(int start) {
         int end = start;
         while (end < source.length() && !Character.isWhitespace(source.charAt(end)) && source.charAt(end) != '|'
                 && source.charAt(end) != ')') {
@@ -216,21 +216,21 @@ final class ActionParser {
         return source.substring(start, end);
     }
 
-    private String name() {
-        int start = at;
-        while (at < source.length() && isNamePart(source.charAt(at))) {
-            at++;
+    private String parseName() {
+        int start = position;
+        while (position < source.length() && isNamePart(source.charAt(position))) {
+            position++;
         }
-        return source.substring(start, at);
+        return source.substring(start, position);
     }
 
     private boolean isAtEnd() {
-        return at == source.length() || source.charAt(at) == '|' || source.charAt(at) == ')';
+        return position == source.length() || source.charAt(position) == '|' || source.charAt(position) == ')';
     }
 
-    private void skipBlanks() {
-        while (at < source.length() && Character.isWhitespace(source.charAt(at))) {
-            at++;
+    private void skipWhitespace() {
+        while (position < source.length() && Character.isWhitespace(source.charAt(position))) {
+            position++;
         }
     }
 

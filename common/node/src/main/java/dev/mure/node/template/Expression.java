@@ -8,34 +8,34 @@ import org.jspecify.annotations.Nullable;
 /** An expression in a template action. */
 interface Expression {
 
-    @Nullable Object value(TemplateScope scope);
+    @Nullable Object evaluate(TemplateScope scope);
 
     record Literal(@Nullable Object constant) implements Expression {
         @Override
-        public @Nullable Object value(TemplateScope scope) {
+        public @Nullable Object evaluate(TemplateScope scope) {
             return constant;
         }
     }
 
     record Dot() implements Expression {
         @Override
-        public @Nullable Object value(TemplateScope scope) {
+        public @Nullable Object evaluate(TemplateScope scope) {
             return scope.dot();
         }
     }
 
     record Variable(String name) implements Expression {
         @Override
-        public @Nullable Object value(TemplateScope scope) {
+        public @Nullable Object evaluate(TemplateScope scope) {
             return scope.variable(name);
         }
     }
 
     /** A field access. An object must declare the field, whereas a missing map key yields no value. */
-    record Field(Expression of, String name) implements Expression {
+    record Field(Expression target, String name) implements Expression {
         @Override
-        public @Nullable Object value(TemplateScope scope) {
-            Object owner = of.value(scope);
+        public @Nullable Object evaluate(TemplateScope scope) {
+            Object owner = target.evaluate(scope);
             if (owner instanceof TemplateObject document) {
                 return document.get(name);
             }
@@ -45,20 +45,20 @@ interface Expression {
             if (owner instanceof Map<?, ?> map) {
                 return map.get(name);
             }
-            throw new IllegalArgumentException("no field ." + name + " in \"" + TemplateValues.show(owner) + "\"");
+            throw new IllegalArgumentException("no field ." + name + " in \"" + TemplateValues.format(owner) + "\"");
         }
     }
 
     record Call(String function, List<Expression> arguments) implements Expression {
         @Override
-        public @Nullable Object value(TemplateScope scope) {
-            boolean or = function.equals("or");
-            boolean stops = or || function.equals("and");
+        public @Nullable Object evaluate(TemplateScope scope) {
+            boolean isOr = function.equals("or");
+            boolean shortCircuits = isOr || function.equals("and");
             List<@Nullable Object> values = new ArrayList<>();
             for (Expression argument : arguments) {
-                Object value = argument.value(scope);
+                Object value = argument.evaluate(scope);
                 values.add(value);
-                if (stops && TemplateValues.isTrue(value) == or) {
+                if (shortCircuits && TemplateValues.isTrue(value) == isOr) {
                     return value;
                 }
             }

@@ -28,19 +28,19 @@ public final class GoDuration {
             throw new IllegalArgumentException("empty");
         }
         BigDecimal nanos = BigDecimal.ZERO;
-        int at = 0;
-        while (at < text.length()) {
-            int number = at;
-            while (at < text.length() && isPartOfNumber(text.charAt(at))) {
-                at++;
+        int position = 0;
+        while (position < text.length()) {
+            int numberStart = position;
+            while (position < text.length() && isPartOfNumber(text.charAt(position))) {
+                position++;
             }
-            int unit = at;
-            while (at < text.length() && !isPartOfNumber(text.charAt(at))) {
-                at++;
+            int unit = position;
+            while (position < text.length() && !isPartOfNumber(text.charAt(position))) {
+                position++;
             }
             // BigDecimal rejects a lone dot or two dots.
-            BigDecimal count = new BigDecimal(text.substring(number, unit));
-            nanos = nanos.add(count.multiply(BigDecimal.valueOf(nanosOf(text.substring(unit, at)))));
+            BigDecimal count = new BigDecimal(text.substring(numberStart, unit));
+            nanos = nanos.add(count.multiply(BigDecimal.valueOf(nanosOf(text.substring(unit, position)))));
         }
         try {
             return Duration.ofNanos(nanos.toBigInteger().longValueExact());
@@ -69,7 +69,7 @@ public final class GoDuration {
      * Formats a duration as Go does: {@code 10s}, {@code 1m30s}, {@code 1h0m0s}, {@code 1.5s}, {@code 500ms},
      * {@code 0s}.
      */
-    public static String print(Duration duration) {
+    public static String format(Duration duration) {
         long nanos = duration.toNanos();
         if (nanos == 0) {
             return "0s";

@@ -18,15 +18,15 @@ public final class JsonTreeWriter {
 
     /** Returns the JSON on a single line. */
     public static String compact(@Nullable Object value) {
-        return print(value, "");
+        return toJson(value, "");
     }
 
     /** Returns the JSON indented by four spaces, as in {@code inspect} output. */
     public static String indented(@Nullable Object value) {
-        return print(value, "    ");
+        return toJson(value, "    ");
     }
 
-    private static String print(@Nullable Object value, String indent) {
+    private static String toJson(@Nullable Object value, String indent) {
         StringWriter text = new StringWriter();
         try (JsonWriter writer = new JsonWriter(text)) {
             writer.setIndent(indent);
@@ -42,10 +42,10 @@ public final class JsonTreeWriter {
             case null -> writer.nullValue();
             case String text -> writer.value(text);
             case Number number -> writer.value(number);
-            case Boolean truth -> writer.value(truth.booleanValue());
+            case Boolean bool -> writer.value(bool.booleanValue());
             case Duration duration -> writer.value(duration.toNanos());
             case TemplateObject document when document.isAbsent() -> writer.nullValue();
-            case TemplateObject document -> write(writer, document.shown());
+            case TemplateObject document -> write(writer, document.jsonFields());
             case List<?> list -> {
                 writer.beginArray();
                 for (Object element : list) {

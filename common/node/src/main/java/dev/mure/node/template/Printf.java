@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 /** Implements Go's {@code printf} for the verbs that apply to template values. */
 final class Printf {
     private static final int MAX_WIDTH = 1000;
-    private static final int DECIMALS = 6;
+    private static final int DEFAULT_PRECISION = 6;
 
     private final String format;
     private final List<? extends @Nullable Object> arguments;
-    private final StringBuilder text = new StringBuilder();
-    private int at;
-    private int next;
+    private final StringBuilder output = new StringBuilder();
+    private int position;
+    private int nextArgument;
 
     private Printf(String format, List<? extends @Nullable Object> arguments) {
         this.format = format;
@@ -26,71 +26,71 @@ final class Printf {
     }
 
     private String print() {
-        while (at < format.length()) {
-            char character = format.charAt(at++);
+        while (position < format.length()) {
+            char character = format.charAt(position++);
             if (character == '%') {
-                verb();
+                appendVerb();
             } else {
-                text.append(character);
+                output.append(character);
             }
         }
-        if (next < arguments.size()) {
+        if (nextArgument < arguments.size()) {
             throw new IllegalArgumentException("'printf' has more arguments than \"" + format + "\" takes");
         }
-        return text.toString();
+        return output.toString();
     }
 
-    private void verb() {
-        boolean left = false;
-        boolean zeros = false;
-        while (at < format.length() && (format.charAt(at) == '-' || format.charAt(at) == '0')) {
-            left |= format.charAt(at) == '-';
-            zeros |= format.charAt(at) == '0';
-            at++;
+    private void appendVerb() {
+        boolean leftAlign = false;
+        boolean zeroPad = false;
+        while (position < format.length() && (format.charAt(position) == '-' || format.charAt(position) == '0')) {
+            leftAlign |= format.charAt(position) == '-';
+            zeroPad |= format.charAt(position) == '0';
+            position++;
         }
-        int width = number();
-        int decimals = DECIMALS;
-        if (at < format.length() && format.charAt(at) == '.') {
-            at++;
-            decimals = number();
+        int width = parseNumber();
+        int precision = DEFAULT_PRECISION;
+        if (position < format.length() && format.charAt(position) == '.') {
+            position++;
+            precision = parseNumber();
         }
-        char verb = at < format.length() ? format.charAt(at++) : 0;
+        char verb = position < format.length() ? format.charAt(position++) : 0;
         if (verb == '%') {
-            text.append('%');
+            output.append('%');
             return;
         }
-        String value = value(verb, decimals);
+        String value = formatArgument(verb, precision);
         String padding =
-                (zeros && !left ? "0" : " ").repeat(Math.max(0, width - value.codePointCount(0, value.length())));
-        text.append(left ? value + padding : padding + value);
+                (zeroPad && !leftAlign ? "0" : " ").repeat(Math.max(0, width - value.codePointCount(0, value.length())));
+        output.append(leftAlign ? value + padding : padding + value);
     }
 
-    private int number() {
+    private int parseNumber() {
         int number = 0;
-        while (at < format.length() && format.charAt(at) >= '0' && format.charAt(at) <= '9') {
-            number = Math.min(MAX_WIDTH, 10 * number + format.charAt(at++) - '0');
+        while (position < format.length() && format.charAt(position) >= '0' && format.charAt(position) <= '9') {
+            number = Math.min(MAX_WIDTH, 10 * number + format.charAt(position++) - '0');
         }
         return number;
     }
 
-    private String value(char verb, int decimals) {
+    private String formatArgument(char verb, int precision) {
         if ("vsqdtf".indexOf(verb) < 0) {
             throw new IllegalArgumentException("'printf' knows only %v, %s, %q, %d, %f, %t and %%");
         }
-        if (next == arguments.size()) {
+        if (nextArgument == arguments.size()) {
             throw new IllegalArgumentException("'printf' needs more arguments");
         }
-        Object argument = arguments.get(next++);
-        BigDecimal number = TemplateValues.number(argument);
+        Object argument = arguments.get(nextArgument++);
+        BigDecimal number = TemplateValues.toNumber(argument);
         if (number == null && (verb == 'd' || verb == 'f')) {
             throw new IllegalArgumentException(
-                    "'printf' needs a number for %" + verb + ", not " + TemplateValues.show(argument));
+                    "'printf' needs a number for %" + verb + ", not " + TemplateValues.format(argument));
         }
         return switch (verb) {
             case 'd' -> String.valueOf(number == null ? "" : number.toBigInteger());
-            case 'f' -> number == null ? "" : number.setScale(decimals, RoundingMode.HALF_EVEN).toPlainString();
-            case 'q' -> JsonTreeWriter.compact(TemplateValues.show(argument));
-            default -> TemplateValues.show(argument);
+            case 'f' -> number == null ? "" : number.setScale(precision, RoundingMode.HALF_EVEN).toPlainString();
+            case 'q' -> JsonTreeWriter.compact(TemplateValues.format(argument));
+            default -> TemplateValues.format(argument);
         };
     }
 }

@@ -22,18 +22,18 @@ public final class TaskTemplate {
     private static final String CONFIG = "config";
     private static final String JOIN = "join";
     private static final TemplateObject SHAPE =
-            new Task("", "", Map.of(), new Node("", "", "", ""), "", "", 0).document();
+            new Task("", "", Map.of(), new Node("", "", "", ""), "", "", 0).toDocument();
     /**
      * Matches actions that reference the service, node or task. Other braces are literal text, because many
      * applications have their own templates.
      */
-    private static final Pattern SAYS_OF_ITS_TASK =
+    private static final Pattern TASK_REFERENCE =
             Pattern.compile("\\{\\{[^}]*\\.(?:Service|Node|Task)\\b[^}]*}}", Pattern.DOTALL);
 
     /** The node of a task. */
     public record Node(String id, String hostname, String os, String architecture) {
 
-        private TemplateObject document() {
+        private TemplateObject toDocument() {
             return new TemplateObject().put("ID", id).put("Hostname", hostname)
                     .put("Platform", new TemplateObject().put("Architecture", architecture).put("OS", os));
         }
@@ -43,11 +43,11 @@ public final class TaskTemplate {
     public record Task(String serviceId, String serviceName, Map<String, String> serviceLabels, Node node, String id,
             String name, long slot) {
 
-        private TemplateObject document() {
+        private TemplateObject toDocument() {
             return new TemplateObject()
                     .put("Service", new TemplateObject().put("ID", serviceId).put("Name", serviceName)
                             .put("Labels", new Labels(serviceLabels)))
-                    .put("Node", node.document())
+                    .put("Node", node.toDocument())
                     .put("Task", new TemplateObject().put("ID", id).put("Name", name).put("Slot", slot));
         }
     }
@@ -63,18 +63,18 @@ public final class TaskTemplate {
          *
          * @throws RenderException if the content is not text
          */
-        Optional<String> secret(String target) throws Unfillable;
+        Optional<String> secret(String target) throws RenderException;
 
         /** Returns the unrendered content of the config with the given target. */
-        Optional<String> config(String target) throws Unfillable;
+        Optional<String> config(String target) throws RenderException;
     }
 
     /** Thrown when a template cannot be rendered for a task. The message never reveals the content of secrets. */
-    public static final class Unfillable extends IllegalArgumentException {
+    public static final class RenderException extends IllegalArgumentException {
 
         private static final long serialVersionUID = 1L;
 
-        public Unfillable(String message) {
+        public RenderException(String message) {
             super(message);
         }
     }
@@ -92,7 +92,7 @@ public final class TaskTemplate {
         public String get(Object key) {
             String value = super.get(key);
             if (value == null) {
-                throw new Unfillable("its service has no such label");
+                throw new RenderException("its service has no such label");
             }
             return value;
         }
@@ -116,8 +116,8 @@ public final class TaskTemplate {
     }
 
     /** True if a spec value is a template that must be rendered. */
-    public static boolean isValue(String text) {
-        return text.contains("{{") && SAYS_OF_ITS_TASK.matcher(text).find();
+    public static boolean isTemplated(String text) {
+        return text.contains("{{") && TASK_REFERENCE.matcher(text).find();
     }
 
     /**
@@ -126,8 +126,8 @@ public final class TaskTemplate {
      * @throws TemplateException if the template is invalid for every task
      * @throws RenderException if the template references something that the task lacks
      */
-    public static String fillInValue(String value, Task task) {
-        return new TaskTemplate(value, Set.of(JOIN)).fillIn(task, Map.of(JOIN, TaskTemplate::join));
+    public static String renderValue(String value, Task task) {
+        return new TaskTemplate(value, Set.of(JOIN)).render(task, Map.of(JOIN, TaskTemplate::join));
     }
 
     /**
@@ -135,23 +135,23 @@ public final class TaskTemplate {
      *
      * @throws RenderException if the template references something that the task lacks
      */
-    public String fillIn(Task task, Lookup lookup) {
+    public String render(Task task, Lookup lookup) {
         Map<String, Function<List<String>, String>> functions = Map.of(
-                ENV, arguments -> lookup.variable(only(ENV, arguments)).orElse(""),
-                SECRET, arguments -> found(SECRET, only(SECRET, arguments), lookup::secret),
-                CONFIG, arguments -> found(CONFIG, only(CONFIG, arguments), lookup::config),
+                ENV, arguments -> lookup.variable(singleArgument(ENV, arguments)).orElse(""),
+                SECRET, arguments -> requireContent(SECRET, singleArgument(SECRET, arguments), lookup::secret),
+                CONFIG, arguments -> requireContent(CONFIG, singleArgument(CONFIG, arguments), lookup::config),
                 JOIN, TaskTemplate::join);
-        return fillIn(task, functions);
+        return render(task, functions);
     }
 
-    private String fillIn(Task task, Map<String, Function<List<String>, String>> functions) {
+    private String render(Task task, Map<String, Function<List<String>, String>> functions) {
         try {
-            return template.render(task.document(), functions);
+            return template.render(task.toDocument(), functions);
         } catch (IllegalArgumentException e) {
             // Replace other exceptions, because their messages may contain secret content.
-            throw e instanceof Unfillable known
-                    ? known
-                    : new Unfillable("a function or field in it does not fit the value that it is used on");
+            throw e instanceof RenderException renderError
+                    ? renderError
+                    : new RenderException("a function or field in it does not fit the value that it is used on");
         }
     }
 
@@ -162,15 +162,15 @@ public final class TaskTemplate {
                 : String.join(arguments.getFirst(), arguments.subList(1, arguments.size()));
     }
 
-    private static String only(String function, List<String> arguments) {
+    private static String singleArgument(String function, List<String> arguments) {
         if (arguments.size() != 1) {
-            throw new Unfillable("'" + function + "' needs one name");
+            throw new RenderException("'" + function + "' needs one name");
         }
         return arguments.getFirst();
     }
 
-    private String found(String kind, String target, Function<String, Optional<String>> among) {
-        return among.apply(target).orElseThrow(() -> new Unfillable("its service has no " + kind + " with "
+    private String requireContent(String kind, String target, Function<String, Optional<String>> contentByTarget) {
+        return contentByTarget.apply(target).orElseThrow(() -> new RenderException("its service has no " + kind + " with "
         // Name the target only if it is a literal: a computed one may contain a secret.
                 + (source.contains('"' + target + '"') ? "the target " + target : "such a target")));
     }

@@ -15,27 +15,27 @@ public final class Template {
     private static final int MAX_DEPTH = 100;
 
     private final String source;
-    private final List<TemplateNode> parts;
-    private final Set<String> moreFunctions;
+    private final List<TemplateNode> nodes;
+    private final Set<String> customFunctions;
     /** An object with the fields that the data will have; null if they are unknown. */
     private final @Nullable TemplateObject shape;
-    private final boolean escapes;
-    private int at;
+    private final boolean expandsEscapes;
+    private int position;
     /** Offset of the most recent action, for error messages. */
-    private int lastAction;
+    private int lastActionStart;
     private int depth;
     /** Number of enclosing blocks that rebind the dot. */
-    private int otherDots;
+    private int dotRebindings;
     private boolean trimsNext;
     /** The action that ended the most recent block: {@code else …} or {@code end}; empty at the end of the source. */
     private String terminator = "";
 
-    private Template(String source, @Nullable TemplateObject shape, Set<String> moreFunctions, boolean escapes) {
+    private Template(String source, @Nullable TemplateObject shape, Set<String> customFunctions, boolean expandsEscapes) {
         this.source = source;
         this.shape = shape;
-        this.moreFunctions = moreFunctions;
-        this.escapes = escapes;
-        this.parts = parts();
+        this.customFunctions = customFunctions;
+        this.expandsEscapes = expandsEscapes;
+        this.nodes = parseAll();
     }
 
     /**
@@ -80,128 +80,128 @@ public final class Template {
 
     String render(Object data, Map<String, Function<List<String>, String>> functions) {
         StringBuilder text = new StringBuilder();
-        TemplateNode.writeAll(parts, TemplateScope.of(data, functions), text);
+        TemplateNode.writeAll(nodes, TemplateScope.of(data, functions), text);
         return text.toString();
     }
 
-    private List<TemplateNode> parts() {
+    private List<TemplateNode> parseAll() {
         try {
-            List<TemplateNode> whole = block();
+            List<TemplateNode> topLevel = parseBlock();
             if (!terminator.isEmpty()) {
                 throw new IllegalArgumentException("'{{" + terminator + "}}' without an if, with or range before it");
             }
-            return whole;
+            return topLevel;
         } catch (IllegalArgumentException e) {
-            long line = 1 + source.substring(0, lastAction).chars().filter(character -> character == '\n').count();
+            long line = 1 + source.substring(0, lastActionStart).chars().filter(character -> character == '\n').count();
             throw new TemplateException(String.valueOf(e.getMessage()), line, e);
         }
     }
 
-    private List<TemplateNode> block() {
+    private List<TemplateNode> parseBlock() {
         List<TemplateNode> block = new ArrayList<>();
         while (true) {
-            int open = source.indexOf("{{", at);
+            int open = source.indexOf("{{", position);
             boolean trims = open >= 0 && source.startsWith("{{- ", open);
-            addText(block, source.substring(at, open < 0 ? source.length() : open), trims);
+            addText(block, source.substring(position, open < 0 ? source.length() : open), trims);
             if (open < 0) {
-                at = source.length();
+                position = source.length();
                 terminator = "";
                 return block;
             }
-            lastAction = open;
+            lastActionStart = open;
             int close = endOfAction(open + 2);
             String inner = source.substring(open + (trims ? 3 : 2), close);
             trimsNext = inner.endsWith(" -");
             inner = trimsNext ? inner.substring(0, inner.length() - 1) : inner;
-            at = close + 2;
-            ActionParser reader = new ActionParser(inner, moreFunctions);
-            if (reader.take("else") || reader.take("end")) {
+            position = close + 2;
+            ActionParser parser = new ActionParser(inner, customFunctions);
+            if (parser.consume("else") || parser.consume("end")) {
                 terminator = inner.strip();
                 return block;
             }
             if (!inner.stripLeading().startsWith("/*")) {
-                block.add(part(reader));
-                note(reader);
+                block.add(parseAction(parser));
+                validateFields(parser);
             }
         }
     }
 
     private void addText(List<TemplateNode> block, String text, boolean trims) {
-        String left = trimsNext ? text.stripLeading() : text;
-        String both = trims ? left.stripTrailing() : left;
-        if (!both.isEmpty()) {
-            block.add(new TemplateNode.Text(escapes ? both.replace("\\t", "\t").replace("\\n", "\n") : both));
+        String leftTrimmed = trimsNext ? text.stripLeading() : text;
+        String trimmed = trims ? leftTrimmed.stripTrailing() : leftTrimmed;
+        if (!trimmed.isEmpty()) {
+            block.add(new TemplateNode.Text(expandsEscapes ? trimmed.replace("\\t", "\t").replace("\\n", "\n") : trimmed));
         }
     }
 
-    private void note(ActionParser read) {
-        if (otherDots == 0 && shape != null) {
-            read.fieldsOfDot().forEach(shape::require);
+    private void validateFields(ActionParser parser) {
+        if (dotRebindings == 0 && shape != null) {
+            parser.dotFieldPaths().forEach(shape::requireField);
         }
     }
 
-    private TemplateNode part(ActionParser action) {
-        if (action.take("if")) {
-            return choice("if", action);
+    private TemplateNode parseAction(ActionParser action) {
+        if (action.consume("if")) {
+            return parseConditional("if", action);
         }
-        if (action.take("with")) {
-            return choice("with", action);
+        if (action.consume("with")) {
+            return parseConditional("with", action);
         }
-        if (action.take("range")) {
-            return range(action);
+        if (action.consume("range")) {
+            return parseRange(action);
         }
-        String variable = action.assigned();
+        String variable = action.parseAssignmentTarget();
         if (variable.isEmpty()) {
-            return new TemplateNode.Print(action.last());
+            return new TemplateNode.Print(action.parseRemainder());
         }
-        boolean declares = action.take(":=");
-        if (!declares && !action.take("=")) {
+        boolean declares = action.consume(":=");
+        if (!declares && !action.consume("=")) {
             throw new IllegalArgumentException("after " + variable + " comes := or =");
         }
-        return new TemplateNode.Assignment(variable, declares, action.last());
+        return new TemplateNode.Assignment(variable, declares, action.parseRemainder());
     }
 
-    private TemplateNode choice(String keyword, ActionParser action) {
-        String variable = variable(action);
-        Expression condition = action.last();
-        List<TemplateNode> then = keyword.equals("with") ? innerWithOtherDot(keyword) : inner(keyword);
-        return new TemplateNode.Choice(variable, condition, keyword.equals("with"), then, otherwise(keyword));
+    private TemplateNode parseConditional(String keyword, ActionParser action) {
+        String variable = parseDeclaration(action);
+        Expression condition = action.parseRemainder();
+        List<TemplateNode> thenBranch = keyword.equals("with") ? parseBodyWithNewDot(keyword) : parseBody(keyword);
+        return new TemplateNode.Conditional(variable, condition, keyword.equals("with"), thenBranch, parseElse(keyword));
     }
 
-    private TemplateNode range(ActionParser action) {
-        String first = action.assigned();
-        String second = action.take(",") ? action.assigned() : "";
-        if (!first.isEmpty() && !action.take(":=")) {
+    private TemplateNode parseRange(ActionParser action) {
+        String first = action.parseAssignmentTarget();
+        String second = action.consume(",") ? action.parseAssignmentTarget() : "";
+        if (!first.isEmpty() && !action.consume(":=")) {
             throw new IllegalArgumentException("after the variables of 'range' comes :=");
         }
-        Expression all = action.last();
-        List<TemplateNode> each = innerWithOtherDot("range");
-        List<TemplateNode> otherwise = otherwise("range");
+        Expression collection = action.parseRemainder();
+        List<TemplateNode> body = parseBodyWithNewDot("range");
+        List<TemplateNode> elseBranch = parseElse("range");
         return second.isEmpty()
-                ? new TemplateNode.Range("", first, all, each, otherwise)
-                : new TemplateNode.Range(first, second, all, each, otherwise);
+                ? new TemplateNode.Range("", first, collection, body, elseBranch)
+                : new TemplateNode.Range(first, second, collection, body, elseBranch);
     }
 
-    private static String variable(ActionParser action) {
-        String variable = action.assigned();
-        if (!variable.isEmpty() && !action.take(":=")) {
+    private static String parseDeclaration(ActionParser action) {
+        String variable = action.parseAssignmentTarget();
+        if (!variable.isEmpty() && !action.consume(":=")) {
             throw new IllegalArgumentException("after " + variable + " comes :=");
         }
         return variable;
     }
 
-    private List<TemplateNode> innerWithOtherDot(String keyword) {
-        otherDots++;
-        List<TemplateNode> inner = inner(keyword);
-        otherDots--;
+    private List<TemplateNode> parseBodyWithNewDot(String keyword) {
+        dotRebindings++;
+        List<TemplateNode> inner = parseBody(keyword);
+        dotRebindings--;
         return inner;
     }
 
-    private List<TemplateNode> inner(String keyword) {
+    private List<TemplateNode> parseBody(String keyword) {
         if (++depth > MAX_DEPTH) {
             throw new IllegalArgumentException("too many blocks in each other");
         }
-        List<TemplateNode> inner = block();
+        List<TemplateNode> inner = parseBlock();
         depth--;
         if (terminator.isEmpty()) {
             throw new IllegalArgumentException("'" + keyword + "' without '{{end}}'");
@@ -210,26 +210,26 @@ public final class Template {
     }
 
     /** Parses the {@code else} branch up to the end of the block; empty if there is none. */
-    private List<TemplateNode> otherwise(String keyword) {
-        ActionParser end = new ActionParser(terminator, moreFunctions);
-        if (end.take("end")) {
-            end.end();
+    private List<TemplateNode> parseElse(String keyword) {
+        ActionParser end = new ActionParser(terminator, customFunctions);
+        if (end.consume("end")) {
+            end.expectEnd();
             return List.of();
         }
-        end.take("else");
-        if (end.take("if")) {
+        end.consume("else");
+        if (end.consume("if")) {
             depth++;
-            TemplateNode next = choice("if", end);
+            TemplateNode next = parseConditional("if", end);
             depth--;
-            note(end);
+            validateFields(end);
             return List.of(next);
         }
-        end.end();
-        List<TemplateNode> otherwise = inner(keyword);
+        end.expectEnd();
+        List<TemplateNode> elseBranch = parseBody(keyword);
         if (!terminator.equals("end")) {
             throw new IllegalArgumentException("'" + keyword + "' has more than one else");
         }
-        return otherwise;
+        return elseBranch;
     }
 
     private int endOfAction(int from) {

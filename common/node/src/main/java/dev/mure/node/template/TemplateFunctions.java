@@ -24,10 +24,10 @@ final class TemplateFunctions {
      *
      * @param customFunctions the names of functions that are specific to this template
      */
-    static void requireKnown(String name, Set<String> more) {
-        if (!NAMES.contains(name) && !more.contains(name)) {
+    static void requireKnown(String name, Set<String> customFunctions) {
+        if (!NAMES.contains(name) && !customFunctions.contains(name)) {
             throw new IllegalArgumentException("unknown function '" + name + "' (there are: "
-                    + Stream.concat(NAMES.stream(), more.stream()).distinct().sorted().collect(Collectors.joining(", "))
+                    + Stream.concat(NAMES.stream(), customFunctions.stream()).distinct().sorted().collect(Collectors.joining(", "))
                     + ")");
         }
     }
@@ -47,24 +47,24 @@ final class TemplateFunctions {
             case "index" -> index(arguments);
             case "len" -> length(argument(function, arguments, 0));
             case "json" -> JsonTreeWriter.compact(argument(function, arguments, 0));
-            case "lower" -> text(function, arguments, 0).toLowerCase(Locale.ROOT);
-            case "upper" -> text(function, arguments, 0).toUpperCase(Locale.ROOT);
-            case "title" -> capital(text(function, arguments, 0));
+            case "lower" -> stringArgument(function, arguments, 0).toLowerCase(Locale.ROOT);
+            case "upper" -> stringArgument(function, arguments, 0).toUpperCase(Locale.ROOT);
+            case "title" -> capitalize(stringArgument(function, arguments, 0));
             case "print" -> print(arguments, "");
             case "println" -> print(arguments, " ") + "\n";
-            case "printf" -> Printf.print(text(function, arguments, 0), arguments.subList(1, arguments.size()));
-            case "split" -> split(text(function, arguments, 0), text(function, arguments, 1));
-            case "join" -> join(argument(function, arguments, 0), text(function, arguments, 1));
+            case "printf" -> Printf.print(stringArgument(function, arguments, 0), arguments.subList(1, arguments.size()));
+            case "split" -> split(stringArgument(function, arguments, 0), stringArgument(function, arguments, 1));
+            case "join" -> join(argument(function, arguments, 0), stringArgument(function, arguments, 1));
             case "truncate" -> {
-                String text = text(function, arguments, 0);
-                yield text.substring(0, Math.min(text.length(), number(function, arguments, 1)));
+                String text = stringArgument(function, arguments, 0);
+                yield text.substring(0, Math.min(text.length(), intArgument(function, arguments, 1)));
             }
             case "pad" -> {
-                String text = text(function, arguments, 0);
+                String text = stringArgument(function, arguments, 0);
                 yield text.isEmpty()
                         ? text
-                        : " ".repeat(number(function, arguments, 1)) + text
-                                + " ".repeat(number(function, arguments, 2));
+                        : " ".repeat(intArgument(function, arguments, 1)) + text
+                                + " ".repeat(intArgument(function, arguments, 2));
             }
             default -> throw new IllegalArgumentException("unknown function '" + function + "'");
         };
@@ -77,11 +77,11 @@ final class TemplateFunctions {
         return arguments.get(position);
     }
 
-    private static String text(String function, List<@Nullable Object> arguments, int position) {
-        return TemplateValues.show(argument(function, arguments, position));
+    private static String stringArgument(String function, List<@Nullable Object> arguments, int position) {
+        return TemplateValues.format(argument(function, arguments, position));
     }
 
-    private static int number(String function, List<@Nullable Object> arguments, int position) {
+    private static int intArgument(String function, List<@Nullable Object> arguments, int position) {
         if (argument(function, arguments, position) instanceof Long number && number >= 0 && number <= 1000) {
             return number.intValue();
         }
@@ -93,8 +93,8 @@ final class TemplateFunctions {
         Object first = argument(function, arguments, 0);
         argument(function, arguments, 1);
         for (Object other : arguments.subList(1, arguments.size())) {
-            if (first != null && other != null && (first instanceof Boolean truth
-                    ? truth.equals(other)
+            if (first != null && other != null && (first instanceof Boolean bool
+                    ? bool.equals(other)
                     : compare(function, first, other) == 0)) {
                 return true;
             }
@@ -110,19 +110,19 @@ final class TemplateFunctions {
         if (left instanceof String leftText && right instanceof String rightText) {
             return leftText.compareTo(rightText);
         }
-        BigDecimal leftNumber = TemplateValues.number(left);
-        BigDecimal rightNumber = TemplateValues.number(right);
+        BigDecimal leftNumber = TemplateValues.toNumber(left);
+        BigDecimal rightNumber = TemplateValues.toNumber(right);
         if (leftNumber == null || rightNumber == null) {
             throw new IllegalArgumentException(
-                    "'" + function + "' can't compare " + TemplateValues.show(left) + " with " + TemplateValues.show(right));
+                    "'" + function + "' can't compare " + TemplateValues.format(left) + " with " + TemplateValues.format(right));
         }
         return leftNumber.compareTo(rightNumber);
     }
 
     private static @Nullable Object index(List<@Nullable Object> arguments) {
-        Object found = argument("index", arguments, 0);
+        Object current = argument("index", arguments, 0);
         for (Object key : arguments.subList(1, arguments.size())) {
-            found = switch (found) {
+            current = switch (current) {
                 case Map<?, ?> map -> map.containsKey(key) ? map.get(key) : "";
                 case List<?> list when key instanceof Long at -> {
                     if (at < 0 || at >= list.size()) {
@@ -131,10 +131,10 @@ final class TemplateFunctions {
                     yield list.get(at.intValue());
                 }
                 case null, default -> throw new IllegalArgumentException(
-                        "'index' finds no " + TemplateValues.show(key) + " in " + TemplateValues.show(found));
+                        "'index' finds no " + TemplateValues.format(key) + " in " + TemplateValues.format(current));
             };
         }
-        return found;
+        return current;
     }
 
     private static Long length(@Nullable Object value) {
@@ -143,19 +143,19 @@ final class TemplateFunctions {
             case String text -> (long) text.getBytes(StandardCharsets.UTF_8).length;
             case List<?> list -> (long) list.size();
             case Map<?, ?> map -> (long) map.size();
-            default -> throw new IllegalArgumentException("'len' of " + TemplateValues.show(value));
+            default -> throw new IllegalArgumentException("'len' of " + TemplateValues.format(value));
         };
     }
 
     private static String print(List<@Nullable Object> arguments, String separator) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < arguments.size(); i++) {
-            text.append(i == 0 ? "" : separator).append(TemplateValues.show(arguments.get(i)));
+            text.append(i == 0 ? "" : separator).append(TemplateValues.format(arguments.get(i)));
         }
         return text.toString();
     }
 
-    private static String capital(String text) {
+    private static String capitalize(String text) {
         return text.isEmpty() ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 

@@ -10,9 +10,9 @@ interface TemplateNode {
     void write(TemplateScope scope, StringBuilder out);
 
     /** Writes the nodes in order. */
-    static void writeAll(List<TemplateNode> parts, TemplateScope scope, StringBuilder out) {
-        for (TemplateNode part : parts) {
-            part.write(scope, out);
+    static void writeAll(List<TemplateNode> nodes, TemplateScope scope, StringBuilder out) {
+        for (TemplateNode node : nodes) {
+            node.write(scope, out);
         }
     }
 
@@ -26,7 +26,7 @@ interface TemplateNode {
     record Print(Expression value) implements TemplateNode {
         @Override
         public void write(TemplateScope scope, StringBuilder out) {
-            out.append(TemplateValues.show(value.value(scope)));
+            out.append(TemplateValues.format(value.evaluate(scope)));
         }
     }
 
@@ -39,9 +39,9 @@ interface TemplateNode {
         @Override
         public void write(TemplateScope scope, StringBuilder out) {
             if (declares) {
-                scope.declare(variable, value.value(scope));
+                scope.declare(variable, value.evaluate(scope));
             } else {
-                scope.assign(variable, value.value(scope));
+                scope.assign(variable, value.evaluate(scope));
             }
         }
     }
@@ -52,18 +52,18 @@ interface TemplateNode {
      * @param variable the variable that receives the value; empty for none
      * @param rebindsDot true if the value becomes the dot inside the block, as in {@code with}
      */
-    record Choice(String variable, Expression condition, boolean movesDot, List<TemplateNode> then, List<TemplateNode> otherwise)
+    record Conditional(String variable, Expression condition, boolean rebindsDot, List<TemplateNode> thenBranch, List<TemplateNode> elseBranch)
             implements
                 TemplateNode {
         @Override
         public void write(TemplateScope scope, StringBuilder out) {
-            Object value = condition.value(scope);
+            Object value = condition.evaluate(scope);
             boolean isTrue = TemplateValues.isTrue(value);
-            TemplateScope inner = scope.inner(isTrue && movesDot ? value : scope.dot());
+            TemplateScope inner = scope.child(isTrue && rebindsDot ? value : scope.dot());
             if (!variable.isEmpty()) {
                 inner.declare(variable, value);
             }
-            writeAll(isTrue ? then : otherwise, inner, out);
+            writeAll(isTrue ? thenBranch : elseBranch, inner, out);
         }
     }
 
@@ -73,35 +73,35 @@ interface TemplateNode {
      * @param key the variable that receives the index or key; empty for none
      * @param element the variable that receives the element; empty for none
      */
-    record Range(String key, String element, Expression all, List<TemplateNode> each, List<TemplateNode> otherwise) implements TemplateNode {
+    record Range(String key, String element, Expression collection, List<TemplateNode> body, List<TemplateNode> elseBranch) implements TemplateNode {
         @Override
         public void write(TemplateScope scope, StringBuilder out) {
-            Object value = all.value(scope);
+            Object value = collection.evaluate(scope);
             if (!TemplateValues.isTrue(value)) {
-                writeAll(otherwise, scope.inner(scope.dot()), out);
+                writeAll(elseBranch, scope.child(scope.dot()), out);
             } else if (value instanceof List<?> list) {
-                long at = 0;
-                for (Object one : list) {
-                    write(scope, at++, one, out);
+                long index = 0;
+                for (Object item : list) {
+                    write(scope, index++, item, out);
                 }
             } else if (value instanceof Map<?, ?> map) {
-                for (Map.Entry<?, ?> one : map.entrySet()) {
-                    write(scope, one.getKey(), one.getValue(), out);
+                for (Map.Entry<?, ?> item : map.entrySet()) {
+                    write(scope, item.getKey(), item.getValue(), out);
                 }
             } else {
-                throw new IllegalArgumentException("'range' can't go over " + TemplateValues.show(value));
+                throw new IllegalArgumentException("'range' can't go over " + TemplateValues.format(value));
             }
         }
 
-        private void write(TemplateScope scope, Object position, @Nullable Object one, StringBuilder out) {
-            TemplateScope inner = scope.inner(one);
+        private void write(TemplateScope scope, Object position, @Nullable Object item, StringBuilder out) {
+            TemplateScope inner = scope.child(item);
             if (!key.isEmpty()) {
                 inner.declare(key, position);
             }
             if (!element.isEmpty()) {
-                inner.declare(element, one);
+                inner.declare(element, item);
             }
-            writeAll(each, inner, out);
+            writeAll(body, inner, out);
         }
     }
 }

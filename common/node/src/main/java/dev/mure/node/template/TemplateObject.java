@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TemplateObject {
     private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-    private final List<String> leftOut = new ArrayList<>();
+    private final List<String> omitted = new ArrayList<>();
     private boolean absent;
 
     /** Sets a field. */
@@ -22,9 +22,9 @@ public final class TemplateObject {
     }
 
     /** Sets an empty field that is omitted from JSON but visible to templates. */
-    public TemplateObject leaveOut(String name, @Nullable Object nothing) {
-        leftOut.add(name);
-        return put(name, nothing);
+    public TemplateObject putOmitted(String name, @Nullable Object emptyValue) {
+        omitted.add(name);
+        return put(name, emptyValue);
     }
 
     /**
@@ -32,9 +32,9 @@ public final class TemplateObject {
      *
      * @param shape any object with the fields that the absent object would have
      */
-    public TemplateObject leaveOutObject(String name, TemplateObject shape) {
+    public TemplateObject putOmittedObject(String name, TemplateObject shape) {
         shape.absent = true;
-        return leaveOut(name, shape);
+        return putOmitted(name, shape);
     }
 
     /** Returns the value of a field that holds an object. */
@@ -50,7 +50,7 @@ public final class TemplateObject {
     }
 
     /** Rejects a field name that this object does not declare. */
-    void require(String name) {
+    void requireField(String name) {
         if (!fields.containsKey(name)) {
             StringBuilder names = new StringBuilder();
             for (String known : fields.keySet()) {
@@ -61,7 +61,7 @@ public final class TemplateObject {
     }
 
     /** Rejects a path of nested fields that does not exist, as far as the object's shape determines that. */
-    void require(List<String> names) {
+    void requireField(List<String> names) {
         Object owner = this;
         for (String name : names) {
             if (!(owner instanceof TemplateObject document)) {
@@ -73,15 +73,15 @@ public final class TemplateObject {
 
     /** Returns the value of a field. The fields of an absent object are null, except that booleans keep their value. */
     @Nullable Object get(String name) {
-        require(name);
+        requireField(name);
         Object value = fields.get(name);
         return absent && !(value instanceof Boolean) ? null : value;
     }
 
     /** Returns the fields that appear in JSON. */
-    public Map<String, @Nullable Object> shown() {
-        Map<String, @Nullable Object> shown = new LinkedHashMap<>(fields);
-        shown.keySet().removeAll(leftOut);
-        return shown;
+    public Map<String, @Nullable Object> jsonFields() {
+        Map<String, @Nullable Object> jsonFields = new LinkedHashMap<>(fields);
+        jsonFields.keySet().removeAll(omitted);
+        return jsonFields;
     }
 }

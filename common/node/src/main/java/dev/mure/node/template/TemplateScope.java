@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  * blocks.
  */
 final class TemplateScope {
-    private final @Nullable TemplateScope around;
+    private final @Nullable TemplateScope parent;
     private final @Nullable Object dot;
     private final Map<String, Function<List<String>, String>> functions;
     private final Map<String, @Nullable Object> variables = new HashMap<>();
 
-    private TemplateScope(@Nullable TemplateScope around, @Nullable Object dot,
+    private TemplateScope(@Nullable TemplateScope parent, @Nullable Object dot,
             Map<String, Function<List<String>, String>> functions) {
-        this.around = around;
+        this.parent = parent;
         this.dot = dot;
         this.functions = functions;
     }
@@ -35,8 +35,8 @@ final class TemplateScope {
     }
 
     /** Returns the scope of a nested block. */
-    TemplateScope inner(@Nullable Object innerDot) {
-        return new TemplateScope(this, innerDot, functions);
+    TemplateScope child(@Nullable Object childDot) {
+        return new TemplateScope(this, childDot, functions);
     }
 
     @Nullable Object dot() {
@@ -44,10 +44,10 @@ final class TemplateScope {
     }
 
     @Nullable Object call(String function, List<@Nullable Object> arguments) {
-        Function<List<String>, String> own = functions.get(function);
-        return own == null
+        Function<List<String>, String> custom = functions.get(function);
+        return custom == null
                 ? TemplateFunctions.apply(function, arguments)
-                : own.apply(arguments.stream().map(TemplateValues::show).toList());
+                : custom.apply(arguments.stream().map(TemplateValues::format).toList());
     }
 
     void declare(String variable, @Nullable Object value) {
@@ -55,15 +55,15 @@ final class TemplateScope {
     }
 
     void assign(String variable, @Nullable Object value) {
-        owner(variable).variables.put(variable, value);
+        declaringScope(variable).variables.put(variable, value);
     }
 
     @Nullable Object variable(String variable) {
-        return owner(variable).variables.get(variable);
+        return declaringScope(variable).variables.get(variable);
     }
 
-    private TemplateScope owner(String variable) {
-        for (TemplateScope scope = this; scope != null; scope = scope.around) {
+    private TemplateScope declaringScope(String variable) {
+        for (TemplateScope scope = this; scope != null; scope = scope.parent) {
             if (scope.variables.containsKey(variable)) {
                 return scope;
             }

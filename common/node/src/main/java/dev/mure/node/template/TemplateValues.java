@@ -13,12 +13,12 @@ final class TemplateValues {
     private TemplateValues() {}
 
     /** Formats a value as an action prints it. */
-    static String show(@Nullable Object value) {
+    static String format(@Nullable Object value) {
         return switch (value) {
             case null -> NO_VALUE;
             case String text -> text;
             case BigDecimal number -> number.toPlainString();
-            case Duration duration -> GoDuration.print(duration);
+            case Duration duration -> GoDuration.format(duration);
             case TemplateObject document -> document.isAbsent() ? NO_VALUE : JsonTreeWriter.compact(document);
             case Map<?, ?> map -> JsonTreeWriter.compact(map);
             case List<?> list -> JsonTreeWriter.compact(list);
@@ -30,13 +30,13 @@ final class TemplateValues {
     static boolean isTrue(@Nullable Object value) {
         return switch (value) {
             case null -> false;
-            case Boolean truth -> truth;
+            case Boolean bool -> bool;
             case String text -> !text.isEmpty();
             case TemplateObject document -> !document.isAbsent();
             case Map<?, ?> map -> !map.isEmpty();
             case List<?> list -> !list.isEmpty();
             default -> {
-                BigDecimal number = number(value);
+                BigDecimal number = toNumber(value);
                 yield number == null || number.signum() != 0;
             }
         };
@@ -45,7 +45,7 @@ final class TemplateValues {
     /**
      * Converts a value to a number for comparisons; a duration becomes its nanoseconds. Returns null for other types.
      */
-    static @Nullable BigDecimal number(@Nullable Object value) {
+    static @Nullable BigDecimal toNumber(@Nullable Object value) {
         return switch (value) {
             case BigDecimal number -> number;
             case Number number -> BigDecimal.valueOf(number.longValue());

@@ -31,8 +31,8 @@ class ImageNameTest {
         "localhost/web, web, false", "localhost/web:3, localhost/web, true", "r.example:5000/web, r.example/web, false",
         "r.example/web, r.example/web:7, true", "web, web2, false"})
     void namesOfOneRepositoryAreKnown(String one, String other, boolean same) {
-        assertThat(ImageName.parse(one).isOfRepository(ImageName.parse(other))).isEqualTo(same);
-        assertThat(ImageName.parse(other).isOfRepository(ImageName.parse(one))).isEqualTo(same);
+        assertThat(ImageName.parse(one).hasSameRepository(ImageName.parse(other))).isEqualTo(same);
+        assertThat(ImageName.parse(other).hasSameRepository(ImageName.parse(one))).isEqualTo(same);
     }
 
     @ParameterizedTest
@@ -43,14 +43,14 @@ class ImageNameTest {
         "registry:5000/web, registry:5000/library/web, false", "Registry/web, docker.io/Registry/web, false",
         "web, web@sha256:0123456789abcdef0123456789abcdef, false"})
     void namesOfOneImageAreKnown(String one, String other, boolean same) {
-        assertThat(ImageName.same(one, other)).isEqualTo(same);
-        assertThat(ImageName.same(other, one)).isEqualTo(same);
+        assertThat(ImageName.isSameImage(one, other)).isEqualTo(same);
+        assertThat(ImageName.isSameImage(other, one)).isEqualTo(same);
     }
 
     @Test
     void aHostIsToldFromAUserEverywhere() {
         assertThat(ImageName.parse("Registry/app:1").registry()).isEqualTo("Registry");
-        assertThat(ImageName.parse("Registry/app").isOfRepository(ImageName.parse("docker.io/Registry/app"))).isFalse();
+        assertThat(ImageName.parse("Registry/app").hasSameRepository(ImageName.parse("docker.io/Registry/app"))).isFalse();
         assertThat(ImageName.parse("team/app:1").registry()).isEqualTo(RegistryName.HUB);
     }
 }

@@ -30,6 +30,6 @@ class GoDurationTest {
         "PT0.0015S,1.5ms", "PT2H3M4.05S,2h3m4.05s",
         "PT0.0000015S,1.5µs", "PT0.000000001S,1ns", "PT-1M,-1m0s"})
     void printsAsGoPrints(Duration duration, String text) {
-        assertThat(GoDuration.print(duration)).isEqualTo(text);
+        assertThat(GoDuration.format(duration)).isEqualTo(text);
     }
 }

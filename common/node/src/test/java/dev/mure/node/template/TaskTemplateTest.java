@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.mure.node.template.TaskTemplate.Unfillable;
+import dev.mure.node.template.TaskTemplate.RenderException;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ class TaskTemplateTest {
     }
 
     private static String fillIn(String template) {
-        return TaskTemplate.parse(template).fillIn(TASK, new Database());
+        return TaskTemplate.parse(template).render(TASK, new Database());
     }
 
     @ParameterizedTest
@@ -76,7 +76,7 @@ class TaskTemplateTest {
         "{{index (secret \"db\") 1}}|a function or field in it does not fit the value that it is used on"
     })
     void whatATaskLacksIsSaidWithoutASecret(String template, String message) {
-        assertThatThrownBy(() -> fillIn(template)).isInstanceOf(Unfillable.class).hasMessage(message);
+        assertThatThrownBy(() -> fillIn(template)).isInstanceOf(RenderException.class).hasMessage(message);
     }
 
     @Test

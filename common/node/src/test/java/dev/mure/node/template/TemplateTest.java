@@ -66,8 +66,8 @@ class TemplateTest {
         TemplateObject document = new TemplateObject().put("State", "paused").put("Count", 3).put("Args", List.of("a", "b"))
                 .put("Labels", Map.of("com.x", "y")).put("Delay", Duration.ofSeconds(90))
                 .put("Ports", List.of(new TemplateObject().put("Target", 80), new TemplateObject().put("Target", 443)))
-                .leaveOut("NoDelay", Duration.ZERO).leaveOut("Leader", false).leaveOut("None", null)
-                .leaveOutObject("Status", new TemplateObject().put("State", "?").leaveOut("Leader", false));
+                .putOmitted("NoDelay", Duration.ZERO).putOmitted("Leader", false).putOmitted("None", null)
+                .putOmittedObject("Status", new TemplateObject().put("State", "?").putOmitted("Leader", false));
 
         assertThat(Template.parse(template.replace("PIPE", "|")).render(document)).isEqualTo(text.replace("\\n", "\n"));
     }
@@ -82,7 +82,7 @@ class TemplateTest {
         "{{$x}}|no variable $x"
     })
     void refusesWhatTheDataDoesNotHave(String template, String message) {
-        TemplateObject document = new TemplateObject().put("Name", "redis").leaveOutObject("Spec", new TemplateObject().put("Delay", 1));
+        TemplateObject document = new TemplateObject().put("Name", "redis").putOmittedObject("Spec", new TemplateObject().put("Delay", 1));
 
         assertThatIllegalArgumentException().isThrownBy(() -> Template.parse(template).render(document))
                 .withMessage(message);

@@ -15,20 +15,20 @@ import java.util.concurrent.TimeUnit;
 /** Reports to a manager which root issued the certificate that this node uses. */
 public final class ConfirmationCall {
 
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private ConfirmationCall() {}
 
     /** Makes the call once, without retries. */
-    public static void on(Channel channel, RootCertificate root) throws IOException {
+    public static void send(Channel channel, RootCertificate root) throws IOException {
         try {
             ConfirmCertificateResponse _ = EnrolmentGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .confirmCertificate(ConfirmCertificateRequest.newBuilder()
                             .setRootDigest(ByteString.copyFrom(root.digest()))
                             .build());
         } catch (StatusRuntimeException e) {
-            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.find(e).orElseGet(e::getMessage), e);
         }
     }
 }

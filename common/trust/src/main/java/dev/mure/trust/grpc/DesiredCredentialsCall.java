@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /** Fetches the cluster's desired credentials for this node. */
 public final class DesiredCredentialsCall {
 
-    private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private DesiredCredentialsCall() {}
 
@@ -30,25 +30,25 @@ public final class DesiredCredentialsCall {
      * @throws StatusRuntimeException NOT_FOUND if the node is not in the cluster, PERMISSION_DENIED if it was removed;
      *     any other code if its status cannot be determined now
      */
-    public static GetStandingResponse on(Channel channel) {
+    public static GetStandingResponse send(Channel channel) {
         return EnrolmentGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .getStanding(GetStandingRequest.getDefaultInstance());
     }
 
     /** Returns the desired credentials in a node's status; empty if the status specifies none. */
-    public static Optional<DesiredCredentials> parse(NodeStanding standing) {
-        Optional<NodeRole> role = switch (standing.getRole()) {
+    public static Optional<DesiredCredentials> parse(NodeStanding status) {
+        Optional<NodeRole> role = switch (status.getRole()) {
             case CERTIFICATE_ROLE_WORKER -> Optional.of(NodeRole.WORKER);
             case CERTIFICATE_ROLE_MANAGER -> Optional.of(NodeRole.MANAGER);
             case CERTIFICATE_ROLE_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };
-        Set<String> revokedKeys = standing.getRevokedKeyDigestsList()
+        Set<String> revokedKeys = status.getRevokedKeyDigestsList()
                 .stream()
                 .map(DesiredCredentialsCall::hex)
                 .collect(Collectors.toUnmodifiableSet());
-        return role.map(wanted -> new DesiredCredentials(wanted, revokedKeys,
-                standing.hasRoot() ? Optional.of(parse(standing.getRoot())) : Optional.empty()));
+        return role.map(desiredRole -> new DesiredCredentials(desiredRole, revokedKeys,
+                status.hasRoot() ? Optional.of(parse(status.getRoot())) : Optional.empty()));
     }
 
     private static RootStatus parse(dev.mure.v1.RootStanding root) {

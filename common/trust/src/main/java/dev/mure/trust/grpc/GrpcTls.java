@@ -28,7 +28,7 @@ public final class GrpcTls {
      */
     public static SslContext server(NodeTls node) {
         return build(SslContextBuilder.forServer(node.keyManager())
-                .trustManager(node.acceptingCallers())
+                .trustManager(node.callersTrustManager())
                 .clientAuth(ClientAuth.OPTIONAL));
     }
 
@@ -36,17 +36,17 @@ public final class GrpcTls {
     public static SslContext client(NodeTls node) {
         return build(SslContextBuilder.forClient()
                 .keyManager(node.keyManager())
-                .trustManager(node.accepting(Set.of(NodeRole.MANAGER))));
+                .trustManager(node.trustManager(Set.of(NodeRole.MANAGER))));
     }
 
     /** Returns a client context that presents no certificate, for a node whose certificate is not currently valid. */
-    public static SslContext unshown(NodeTls node) {
-        return build(SslContextBuilder.forClient().trustManager(node.accepting(Set.of(NodeRole.MANAGER))));
+    public static SslContext anonymousClient(NodeTls node) {
+        return build(SslContextBuilder.forClient().trustManager(node.trustManager(Set.of(NodeRole.MANAGER))));
     }
 
     /** Returns the client context for a node that has only a join token. */
-    public static SslContext joining(JoinToken token) {
-        return build(SslContextBuilder.forClient().trustManager(NodeTls.pinnedBy(token)));
+    public static SslContext joiningClient(JoinToken token) {
+        return build(SslContextBuilder.forClient().trustManager(NodeTls.trustManagerPinnedBy(token)));
     }
 
     private static SslContext build(SslContextBuilder builder) {

@@ -39,15 +39,15 @@ import org.slf4j.LoggerFactory;
  * @param minRole the minimum role required; empty for whichever role the token grants
  * @param managers HOST:PORT addresses
  */
-public record JoinRequest(DataDirectory directory, String nodeId, String nodeName, Optional<NodeRole> wanted,
+public record JoinRequest(DataDirectory directory, String nodeId, String nodeName, Optional<NodeRole> minRole,
         JoinToken token,
         List<String> managers) {
 
     private static final Logger log = LoggerFactory.getLogger(JoinRequest.class);
 
-    private static final Duration ONE_CALL = Duration.ofSeconds(15);
-    private static final Duration PAUSE = Duration.ofMillis(200);
-    private static final Duration REMIND = Duration.ofSeconds(5);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+    private static final Duration WARNING_INTERVAL = Duration.ofSeconds(5);
 
     public JoinRequest {
         managers = List.copyOf(managers);
@@ -57,134 +57,134 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
      * Retries until the node is admitted or rejected.
      *
      * @param timeout how long to retry while no manager responds
-     * @throws EnrolmentRefusedException with the reason, also after the timeout
+     * @throws EnrolmentRejectedException with the reason, also after the timeout
      * @throws IOException if the data directory can't be read or written
      */
-    public JoinResult join(Duration timeout) throws EnrolmentRefusedException, IOException, InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
+    public JoinResult join(Duration timeout) throws EnrolmentRejectedException, IOException, InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
         Optional<FileLock> lock = directory.lock("certificates");
         while (lock.isEmpty()) {
-            if (deadline.isOver()) {
-                throw new EnrolmentRefusedException("another process on " + directory.path() + " has been asking for this"
+            if (deadline.isExpired()) {
+                throw new EnrolmentRejectedException("another process on " + directory.path() + " has been asking for this"
                         + " node's certificate for " + timeout.toSeconds()
                         + " s: stop it, or wait until it is through");
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_DELAY);
             lock = directory.lock("certificates");
         }
         try (Channel _ = lock.get().acquiredBy()) {
             CredentialFile file = new CredentialFile(directory);
-            Optional<Credentials> present = file.read();
+            Optional<Credentials> stored = file.read();
             boolean outdated = file.isOutdatedBy(token);
-            Optional<JoinResult> good = present.filter(this::suffices).map(credentials -> new JoinResult(credentials, 0, 0));
-            if (good.isPresent() && !outdated) {
-                return good.get();
+            Optional<JoinResult> usable = stored.filter(this::isSufficient).map(credentials -> new JoinResult(credentials, 0, 0));
+            if (usable.isPresent() && !outdated) {
+                return usable.get();
             }
-            Optional<Credentials> worthless =
-                    present.filter(credentials -> outdated || !credentials.isGood(Instant.now()));
+            Optional<Credentials> unusable =
+                    stored.filter(credentials -> outdated || !credentials.isValidAt(Instant.now()));
             try {
-                return untilAnswered(present, worthless, new CertificateEnroller(file), deadline, timeout);
-            } catch (EnrolmentRefusedException e) {
-                if (good.isPresent()) {
+                return enrollWithRetries(stored, unusable, new CertificateEnroller(file), deadline, timeout);
+            } catch (EnrolmentRejectedException e) {
+                if (usable.isPresent()) {
                     log.warn("The join token is of no use, going on with the certificate that is there: {}",
                             e.getMessage());
-                    return good.get();
+                    return usable.get();
                 }
                 throw e;
             }
         }
     }
 
-    private boolean suffices(Credentials credentials) {
-        return credentials.isGood(Instant.now())
-                && (wanted.filter(role -> role == NodeRole.MANAGER).isEmpty()
+    private boolean isSufficient(Credentials credentials) {
+        return credentials.isValidAt(Instant.now())
+                && (minRole.filter(role -> role == NodeRole.MANAGER).isEmpty()
                         || credentials.identity().role() == NodeRole.MANAGER);
     }
 
     /**
      * @param unusable the stored credentials, if no manager would accept them
      */
-    private JoinResult untilAnswered(Optional<Credentials> present, Optional<Credentials> worthless, CertificateEnroller enrolment,
+    private JoinResult enrollWithRetries(Optional<Credentials> stored, Optional<Credentials> unusable, CertificateEnroller enroller,
             Deadline deadline, Duration timeout)
-            throws EnrolmentRefusedException, IOException, InterruptedException {
-        worthless.ifPresent(credentials -> log.info("{}; asking for another one with the join token",
-                credentials.isGood(Instant.now())
+            throws EnrolmentRejectedException, IOException, InterruptedException {
+        unusable.ifPresent(credentials -> log.info("{}; asking for another one with the join token",
+                credentials.isValidAt(Instant.now())
                         ? "The certificate is of another root than the join token"
-                        : "The certificate is good from " + credentials.dates()));
-        SslContext tls = present.filter(_ -> worthless.isEmpty())
+                        : "The certificate is good from " + credentials.formatValidity()));
+        SslContext tls = stored.filter(_ -> unusable.isEmpty())
                 .map(credentials -> GrpcTls.client(new NodeTls(credentials)))
-                .orElseGet(() -> GrpcTls.joining(token));
-        Deadline remindAt = Deadline.in(REMIND);
+                .orElseGet(() -> GrpcTls.joiningClient(token));
+        Deadline nextWarning = Deadline.after(WARNING_INTERVAL);
         while (true) {
-            StringJoiner why = new StringJoiner("; ");
+            StringJoiner failures = new StringJoiner("; ");
             for (String manager : managers) {
                 try {
-                    return ask(enrolment, worthless, tls, manager);
+                    return enrollAt(enroller, unusable, tls, manager);
                 } catch (StatusRuntimeException e) {
-                    refuseIfFinal(manager, e);
-                    why.add(manager + TrustFailureReason.in(e).map(reason -> ": " + reason)
-                            .orElseGet(() -> " answers " + line(e.getStatus())));
+                    throwIfPermanent(manager, e);
+                    failures.add(manager + TrustFailureReason.find(e).map(reason -> ": " + reason)
+                            .orElseGet(() -> " answers " + formatStatus(e.getStatus())));
                 }
             }
-            if (deadline.isOver()) {
-                throw new EnrolmentRefusedException("gave up asking for a certificate after " + timeout.toSeconds()
-                        + " s: " + why + "; is a manager running there?");
+            if (deadline.isExpired()) {
+                throw new EnrolmentRejectedException("gave up asking for a certificate after " + timeout.toSeconds()
+                        + " s: " + failures + "; is a manager running there?");
             }
-            if (remindAt.isOver()) {
-                log.warn("Still asking for a certificate: {}", why);
-                remindAt = Deadline.in(REMIND);
+            if (nextWarning.isExpired()) {
+                log.warn("Still asking for a certificate: {}", failures);
+                nextWarning = Deadline.after(WARNING_INTERVAL);
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_DELAY);
         }
     }
 
-    private JoinResult ask(CertificateEnroller enrolment, Optional<Credentials> worthless, SslContext tls, String manager)
+    private JoinResult enrollAt(CertificateEnroller enroller, Optional<Credentials> unusable, SslContext tls, String manager)
             throws IOException, InterruptedException {
-        ManagedChannel channel = ManagerConnection.to(manager, tls).build();
+        ManagedChannel channel = ManagerConnection.channelBuilder(manager, tls).build();
         try {
-            AtomicReference<IssueCertificateResponse> answer =
+            AtomicReference<IssueCertificateResponse> response =
                     new AtomicReference<>(IssueCertificateResponse.getDefaultInstance());
             CertificateEnroller.Signer signer = request -> {
                 IssueCertificateResponse issued = EnrolmentGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(ONE_CALL.toMillis(), TimeUnit.MILLISECONDS)
+                        .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         .issueCertificate(IssueCertificateRequest.newBuilder()
                                 .setToken(token.text())
                                 .setNodeId(nodeId)
                                 .setNodeName(nodeName)
                                 .setCertificateRequest(ByteString.copyFrom(request))
-                                .setRole(wanted.map(JoinRequest::role)
+                                .setRole(minRole.map(JoinRequest::toProto)
                                         .orElse(CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED))
                                 .build());
-                answer.set(issued);
-                return CertificateEnroller.Signed.parse(issued.getCertificate().toByteArray(),
+                response.set(issued);
+                return CertificateEnroller.IssuedCertificate.parse(issued.getCertificate().toByteArray(),
                         issued.getRootCertificate().toByteArray(), issued.getOutgoingRootCertificate().toByteArray(),
                         issued.getCrossCertificate().toByteArray());
             };
-            Credentials credentials = worthless.isPresent()
-                    ? enrolment.anew(token, worthless.get(), signer)
-                    : enrolment.first(token, signer);
-            return new JoinResult(credentials, answer.get().getClusterEpoch(), answer.get().getIndex());
+            Credentials credentials = unusable.isPresent()
+                    ? enroller.reenroll(token, unusable.get(), signer)
+                    : enroller.enroll(token, signer);
+            return new JoinResult(credentials, response.get().getClusterEpoch(), response.get().getIndex());
         } finally {
             channel.shutdownNow();
         }
     }
 
-    private static CertificateRole role(NodeRole wanted) {
-        return switch (wanted) {
+    private static CertificateRole toProto(NodeRole minRole) {
+        return switch (minRole) {
             case WORKER -> CertificateRole.CERTIFICATE_ROLE_WORKER;
             case MANAGER -> CertificateRole.CERTIFICATE_ROLE_MANAGER;
         };
     }
 
-    private static void refuseIfFinal(String manager, StatusRuntimeException e) throws EnrolmentRefusedException {
+    private static void throwIfPermanent(String manager, StatusRuntimeException e) throws EnrolmentRejectedException {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof WrongAuthorityException) {
-                throw new EnrolmentRefusedException(manager + ": " + cause.getMessage());
+                throw new EnrolmentRejectedException(manager + ": " + cause.getMessage());
             }
         }
         switch (e.getStatus().getCode()) {
             case INVALID_ARGUMENT, ALREADY_EXISTS, PERMISSION_DENIED, UNAUTHENTICATED, UNIMPLEMENTED ->
-                    throw new EnrolmentRefusedException(manager + " refuses: " + e.getStatus().getDescription());
+                    throw new EnrolmentRejectedException(manager + " refuses: " + e.getStatus().getDescription());
             case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, NOT_FOUND, RESOURCE_EXHAUSTED, FAILED_PRECONDITION,
                     ABORTED, OUT_OF_RANGE, INTERNAL, UNAVAILABLE, DATA_LOSS -> {
                 // Retryable: another manager, or the same one a little later, may succeed.
@@ -192,7 +192,7 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
         }
     }
 
-    private static String line(Status status) {
+    private static String formatStatus(Status status) {
         return status.getCode() + (status.getDescription() == null ? "" : " (" + status.getDescription() + ")");
     }
 }

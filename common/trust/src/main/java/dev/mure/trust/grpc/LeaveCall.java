@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /** Notifies a manager that this node is leaving the cluster. */
 public final class LeaveCall {
 
-    private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private LeaveCall() {}
 
@@ -24,14 +24,14 @@ public final class LeaveCall {
      * @param manager HOST:PORT
      * @param agentStopped true if the agent has stopped serving
      */
-    public static LeaveClusterResponse on(SslContext tls, String manager, boolean ended) throws IOException {
-        ManagedChannel channel = ManagerConnection.to(manager, tls).build();
+    public static LeaveClusterResponse send(SslContext tls, String manager, boolean agentStopped) throws IOException {
+        ManagedChannel channel = ManagerConnection.channelBuilder(manager, tls).build();
         try {
             return EnrolmentGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                    .leaveCluster(LeaveClusterRequest.newBuilder().setEnded(ended).build());
+                    .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .leaveCluster(LeaveClusterRequest.newBuilder().setEnded(agentStopped).build());
         } catch (StatusRuntimeException e) {
-            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.find(e).orElseGet(e::getMessage), e);
         } finally {
             channel.shutdownNow();
         }

@@ -18,11 +18,11 @@ import java.util.Optional;
 /** Builds gRPC channels to a manager, for any name or address that this host can resolve. */
 public final class ManagerConnection {
 
-    private static final String DNS = "dns";
+    private static final String DNS_SCHEME = "dns";
 
     static {
         NameResolverRegistry registry = NameResolverRegistry.getDefaultRegistry();
-        registry.register(new AnyName(registry.getProviderForScheme(DNS)));
+        registry.register(new LenientDnsProvider(registry.getProviderForScheme(DNS_SCHEME)));
     }
 
     private ManagerConnection() {}
@@ -32,9 +32,9 @@ public final class ManagerConnection {
      *
      * @param address HOST:PORT
      */
-    public static NettyChannelBuilder to(String address, SslContext tls) {
+    public static NettyChannelBuilder channelBuilder(String address, SslContext tls) {
         try {
-            return NettyChannelBuilder.forTarget(new URI(DNS, "", "/" + address, null).toString()).sslContext(tls);
+            return NettyChannelBuilder.forTarget(new URI(DNS_SCHEME, "", "/" + address, null).toString()).sslContext(tls);
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException(address + " is not HOST:PORT", e);
         }
@@ -44,31 +44,31 @@ public final class ManagerConnection {
      * Resolves names with underscores, which containers have and gRPC's DNS resolver rejects. Delegates all other
      * names.
      */
-    private static final class AnyName extends NameResolverProvider {
+    private static final class LenientDnsProvider extends NameResolverProvider {
 
-        private static final int ABOVE_THE_USUAL = 6;
+        private static final int PRIORITY_ABOVE_DEFAULT = 6;
 
-        private final NameResolverProvider usual;
+        private final NameResolverProvider delegate;
 
-        AnyName(NameResolverProvider usual) {
-            this.usual = usual;
+        LenientDnsProvider(NameResolverProvider delegate) {
+            this.delegate = delegate;
         }
 
         @Override
         public NameResolver newNameResolver(URI target, NameResolver.Args args) {
             Optional<NodeAddress> address =
-                    NodeAddress.parse(target.getPath().substring(1)).filter(known -> known.host().indexOf('_') >= 0);
-            return address.isPresent() ? new Lookup(address.get()) : usual.newNameResolver(target, args);
+                    NodeAddress.parse(target.getPath().substring(1)).filter(parsed -> parsed.host().indexOf('_') >= 0);
+            return address.isPresent() ? new LenientDnsResolver(address.get()) : delegate.newNameResolver(target, args);
         }
 
         @Override
         public String getScheme() {
-            return DNS;
+            return DNS_SCHEME;
         }
 
         @Override
         public String getDefaultScheme() {
-            return DNS;
+            return DNS_SCHEME;
         }
 
         @Override
@@ -78,16 +78,16 @@ public final class ManagerConnection {
 
         @Override
         protected int priority() {
-            return ABOVE_THE_USUAL;
+            return PRIORITY_ABOVE_DEFAULT;
         }
     }
 
-    private static final class Lookup extends NameResolver {
+    private static final class LenientDnsResolver extends NameResolver {
 
         private final NodeAddress address;
         private Optional<Listener2> listener = Optional.empty();
 
-        Lookup(NodeAddress address) {
+        LenientDnsResolver(NodeAddress address) {
             this.address = address;
         }
 
@@ -98,25 +98,25 @@ public final class ManagerConnection {
         }
 
         @Override
-        public void start(Listener2 asking) {
-            listener = Optional.of(asking);
+        public void start(Listener2 resultListener) {
+            listener = Optional.of(resultListener);
             refresh();
         }
 
         @Override
         public void refresh() {
-            listener.ifPresent(asking -> Thread.ofVirtual().name("look-up-" + address.host())
-                    .start(() -> answer(asking)));
+            listener.ifPresent(resultListener -> Thread.ofVirtual().name("look-up-" + address.host())
+                    .start(() -> resolve(resultListener)));
         }
 
-        private void answer(Listener2 asking) {
+        private void resolve(Listener2 resultListener) {
             try {
-                asking.onResult(ResolutionResult.newBuilder()
+                resultListener.onResult(ResolutionResult.newBuilder()
                         .setAddressesOrError(StatusOr.fromValue(
-                                List.of(new EquivalentAddressGroup(List.copyOf(address.lookUp())))))
+                                List.of(new EquivalentAddressGroup(List.copyOf(address.resolve())))))
                         .build());
             } catch (UnknownHostException e) {
-                asking.onError(Status.UNAVAILABLE.withDescription("unknown host " + address.host()).withCause(e));
+                resultListener.onError(Status.UNAVAILABLE.withDescription("unknown host " + address.host()).withCause(e));
             }
         }
 

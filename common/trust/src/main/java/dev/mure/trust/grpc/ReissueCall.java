@@ -28,22 +28,22 @@ public final class ReissueCall {
      * @throws UnknownKeyException if the cluster has not recorded that key for the node
      * @throws IOException on any other failure, which a retry may resolve
      */
-    public static CertificateEnroller.Signed on(Channel channel, String nodeId, byte[] request) throws IOException {
+    public static CertificateEnroller.IssuedCertificate send(Channel channel, String nodeId, byte[] request) throws IOException {
         try {
-            IssueCertificateResponse answer = EnrolmentGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(RenewalCall.LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+            IssueCertificateResponse response = EnrolmentGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(RenewalCall.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .issueCertificate(IssueCertificateRequest.newBuilder()
                             .setNodeId(nodeId)
                             .setCertificateRequest(ByteString.copyFrom(request))
                             .build());
-            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
-                    answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
-                    answer.getCrossCertificate().toByteArray());
+            return CertificateEnroller.IssuedCertificate.parse(response.getCertificate().toByteArray(),
+                    response.getRootCertificate().toByteArray(), response.getOutgoingRootCertificate().toByteArray(),
+                    response.getCrossCertificate().toByteArray());
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.INVALID_ARGUMENT) {
                 throw new UnknownKeyException(String.valueOf(e.getStatus().getDescription()));
             }
-            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.find(e).orElseGet(e::getMessage), e);
         }
     }
 }

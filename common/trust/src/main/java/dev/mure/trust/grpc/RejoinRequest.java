@@ -30,8 +30,8 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
 
     private static final Logger log = LoggerFactory.getLogger(RejoinRequest.class);
 
-    private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final Duration REMIND = Duration.ofMinutes(1);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     public RejoinRequest {
         managers = List.copyOf(managers);
@@ -43,48 +43,48 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
      * @param stored the credentials in the data directory
      * @throws UnknownKeyException if the cluster has not recorded the node's key
      */
-    public Credentials untilAnswered(Credentials present) throws UnknownKeyException, InterruptedException {
+    public Credentials rejoin(Credentials stored) throws UnknownKeyException, InterruptedException {
         log.info("The certificate is good from {}, and it is {}: asking for another one for the same key",
-                present.dates(), Instant.now());
-        SslContext tls = GrpcTls.unshown(new NodeTls(present));
-        Deadline remindAt = Deadline.in(Duration.ZERO);
+                stored.formatValidity(), Instant.now());
+        SslContext tls = GrpcTls.anonymousClient(new NodeTls(stored));
+        Deadline nextWarning = Deadline.after(Duration.ZERO);
         while (true) {
-            StringJoiner why = new StringJoiner("; ");
+            StringJoiner failures = new StringJoiner("; ");
             for (String manager : managers) {
                 try {
-                    Optional<Credentials> good = ask(manager, tls);
-                    if (good.isPresent()) {
-                        return good.get();
+                    Optional<Credentials> valid = tryReissue(manager, tls);
+                    if (valid.isPresent()) {
+                        return valid.get();
                     }
                 } catch (UnknownKeyException e) {
                     throw e;
                 } catch (IOException e) {
-                    why.add(manager + ": " + e.getMessage());
+                    failures.add(manager + ": " + e.getMessage());
                 }
             }
-            if (why.length() > 0 && remindAt.isOver()) {
-                log.warn("No certificate yet: {}", why);
-                remindAt = Deadline.in(REMIND);
+            if (failures.length() > 0 && nextWarning.isExpired()) {
+                log.warn("No certificate yet: {}", failures);
+                nextWarning = Deadline.after(WARNING_INTERVAL);
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_DELAY);
         }
     }
 
     /** Returns valid credentials; empty if another process of the node holds the certificate lock. */
-    private Optional<Credentials> ask(String manager, SslContext tls) throws IOException, InterruptedException {
+    private Optional<Credentials> tryReissue(String manager, SslContext tls) throws IOException, InterruptedException {
         Optional<FileLock> lock = directory.lock("certificates");
         if (lock.isEmpty()) {
             return Optional.empty();
         }
-        ManagedChannel channel = ManagerConnection.to(manager, tls).build();
+        ManagedChannel channel = ManagerConnection.channelBuilder(manager, tls).build();
         try (Channel _ = lock.get().acquiredBy()) {
             CredentialFile file = new CredentialFile(directory);
-            Credentials present =
+            Credentials stored =
                     file.read().orElseThrow(() -> new UnknownKeyException(file.path() + " is there no more"));
-            return Optional.of(present.isGood(Instant.now())
-                    ? present
-                    : new CertificateEnroller(file).again(present,
-                            request -> ReissueCall.on(channel, present.identity().nodeId(), request)));
+            return Optional.of(stored.isValidAt(Instant.now())
+                    ? stored
+                    : new CertificateEnroller(file).reissue(stored,
+                            request -> ReissueCall.send(channel, stored.identity().nodeId(), request)));
         } finally {
             channel.shutdownNow();
         }

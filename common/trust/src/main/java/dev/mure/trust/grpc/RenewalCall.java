@@ -15,23 +15,23 @@ import java.util.concurrent.TimeUnit;
 /** Requests a node's next certificate over a connection that is authenticated with the current one. */
 public final class RenewalCall {
 
-    static final Duration LIMIT = Duration.ofSeconds(15);
+    static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private RenewalCall() {}
 
     /** Makes the call once, without retries. */
-    public static CertificateEnroller.Signed on(Channel channel, byte[] request) throws IOException {
+    public static CertificateEnroller.IssuedCertificate send(Channel channel, byte[] request) throws IOException {
         try {
-            RenewCertificateResponse answer = EnrolmentGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+            RenewCertificateResponse response = EnrolmentGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .renewCertificate(RenewCertificateRequest.newBuilder()
                             .setCertificateRequest(ByteString.copyFrom(request))
                             .build());
-            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
-                    answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
-                    answer.getCrossCertificate().toByteArray());
+            return CertificateEnroller.IssuedCertificate.parse(response.getCertificate().toByteArray(),
+                    response.getRootCertificate().toByteArray(), response.getOutgoingRootCertificate().toByteArray(),
+                    response.getCrossCertificate().toByteArray());
         } catch (StatusRuntimeException e) {
-            throw new IOException(TrustFailureReason.in(e).orElseGet(e::getMessage), e);
+            throw new IOException(TrustFailureReason.find(e).orElseGet(e::getMessage), e);
         }
     }
 }

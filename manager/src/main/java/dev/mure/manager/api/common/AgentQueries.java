@@ -14,6 +14,6 @@ public interface AgentQueries {
      * @param query the query; this method sets its id and timeout
      * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED; another agent may be able to respond
      */
-    AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+    AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout)
             throws StatusException, InterruptedException;
 }

@@ -29,10 +29,10 @@ public interface AppliedState {
      * @param filter selects the changes that wake the subscriber, because each wake-up adds to the cost of a write.
      *     Must be fast; may be called on any thread
      */
-    Changes subscribe(String name, Predicate<StateDelta> concern);
+    ChangeSubscription subscribe(String name, Predicate<StateDelta> filter);
 
     /** One subscriber's changes. Memory is bounded, because unconsumed changes are merged. Not thread-safe. */
-    interface Changes extends AutoCloseable {
+    interface ChangeSubscription extends AutoCloseable {
 
         /** Waits for the next change; returns empty if the subscription was closed. */
         Optional<Change> next() throws InterruptedException;

@@ -40,9 +40,9 @@ public record Caller(Kind kind, String nodeId, String operator) {
     public static final Caller NOBODY = new Caller(Kind.NOBODY, "");
 
     /** A caller on a socket that only the operators of a manager's host can reach. */
-    public static final Caller ON_THIS_MACHINE = new Caller(Kind.OPERATOR, "");
+    public static final Caller LOCAL_OPERATOR = new Caller(Kind.OPERATOR, "");
 
-    public static final Context.Key<Caller> KEY = Context.keyWithDefault("mure-caller", NOBODY);
+    public static final Context.Key<Caller> CONTEXT_KEY = Context.keyWithDefault("mure-caller", NOBODY);
 
     /** Creates a caller without an operator name. */
     public Caller(Kind kind, String nodeId) {
@@ -64,7 +64,7 @@ public record Caller(Kind kind, String nodeId, String operator) {
     }
 
     /** Returns a description for error messages and logs. */
-    public String words() {
+    public String describe() {
         return switch (kind) {
             case NOBODY -> "nobody";
             case WORKER -> "worker " + nodeId;
@@ -76,7 +76,7 @@ public record Caller(Kind kind, String nodeId, String operator) {
 
     /** Returns the caller of the call that the current thread is serving; {@link #NOBODY} outside a call. */
     public static Caller current() {
-        return KEY.get();
+        return CONTEXT_KEY.get();
     }
 
     /** True if the caller is authenticated as this node. */
@@ -95,30 +95,30 @@ public record Caller(Kind kind, String nodeId, String operator) {
     }
 
     /** Returns the value of {@link #HEADER} with which one server identifies the caller to another. */
-    public String header() {
+    public String headerValue() {
         return kind + " " + (isOperator() ? operator : nodeId);
     }
 
     /** Returns metadata that identifies the caller to a server that trusts the header. */
     public Metadata headers() {
         Metadata headers = new Metadata();
-        headers.put(HEADER, header());
+        headers.put(HEADER, headerValue());
         return headers;
     }
 
     /** Parses the output of {@link #headerValue}; returns empty if it is malformed. */
-    public static Optional<Caller> ofHeader(String text) {
-        int space = text.indexOf(' ');
+    public static Optional<Caller> parseHeader(String value) {
+        int space = value.indexOf(' ');
         try {
             return space < 0
                     ? Optional.empty()
-                    : Optional.of(named(Kind.valueOf(text.substring(0, space)), text.substring(space + 1)));
+                    : Optional.of(fromKindAndName(Kind.valueOf(value.substring(0, space)), value.substring(space + 1)));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }
 
-    private static Caller named(Kind kind, String name) {
+    private static Caller fromKindAndName(Kind kind, String name) {
         Caller node = new Caller(kind, name);
         return node.isOperator() ? new Caller(kind, "", name) : node;
     }

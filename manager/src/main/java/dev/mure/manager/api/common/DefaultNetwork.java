@@ -18,7 +18,7 @@ public record DefaultNetwork(Optional<String> name) {
 
     /** Returns the default network of a service. */
     public static DefaultNetwork of(ServiceSpec spec) {
-        return new DefaultNetwork(StackLabel.in(spec.getLabelsList())
+        return new DefaultNetwork(StackLabel.stackOf(spec.getLabelsList())
                 .map(stack -> stack + "_default")
                 .filter(TaskNetworks.of(spec.getTask())::contains));
     }
@@ -27,22 +27,22 @@ public record DefaultNetwork(Optional<String> name) {
      * Returns this network if no node supports networks, so that the service has to run without it; otherwise returns
      * no network.
      */
-    public DefaultNetwork ifMissingOn(Collection<Node> nodes) {
+    public DefaultNetwork ifUnsupportedOn(Collection<Node> nodes) {
         return new DefaultNetwork(name.filter(_ -> !nodes.isEmpty() && nodes.stream()
                 .map(Node::getDescription)
-                .noneMatch(machine -> machine.hasNetworks() && machine.getNetworks().getTrouble().isEmpty())));
+                .noneMatch(description -> description.hasNetworks() && description.getNetworks().getTrouble().isEmpty())));
     }
 
-    public ServiceSpec without(ServiceSpec spec) {
+    public ServiceSpec removeFrom(ServiceSpec spec) {
         if (name.isEmpty()) {
             return spec;
         }
-        ServiceSpec.Builder without = spec.toBuilder();
-        without.getTaskBuilder().clearNetworks().addAllNetworks(spec.getTask().getNetworksList()
+        ServiceSpec.Builder builder = spec.toBuilder();
+        builder.getTaskBuilder().clearNetworks().addAllNetworks(spec.getTask().getNetworksList()
                 .stream()
                 .filter(attachment -> !attachment.getTarget().equals(name.get()))
                 .toList());
-        return without.build();
+        return builder.build();
     }
 
     /** Returns the warning for the user; empty if there is no network to drop. */

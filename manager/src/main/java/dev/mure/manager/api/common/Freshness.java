@@ -45,22 +45,22 @@ public record Freshness(boolean stale, Staleness staleness) {
      *
      * @param nowMillis the state clock
      */
-    public <R extends Message> R on(R answer, ClusterState state, long nowMillis) {
-        Message.Builder stamped = answer.toBuilder();
-        set(stamped, "index", state.index());
-        set(stamped, "clock_millis", nowMillis);
-        set(stamped, "now", StateTime.wallTime(state, nowMillis));
-        set(stamped, "stale", stale);
-        set(stamped, "staleness", staleness);
+    public <R extends Message> R stamp(R response, ClusterState state, long nowMillis) {
+        Message.Builder builder = response.toBuilder();
+        setIfPresent(builder, "index", state.index());
+        setIfPresent(builder, "clock_millis", nowMillis);
+        setIfPresent(builder, "now", StateTime.wallTime(state, nowMillis));
+        setIfPresent(builder, "stale", stale);
+        setIfPresent(builder, "staleness", staleness);
         @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
-        R whole = (R) stamped.build();
-        return whole;
+        R stamped = (R) builder.build();
+        return stamped;
     }
 
-    private static void set(Message.Builder answer, String name, Object value) {
-        FieldDescriptor field = answer.getDescriptorForType().findFieldByName(name);
+    private static void setIfPresent(Message.Builder response, String name, Object value) {
+        FieldDescriptor field = response.getDescriptorForType().findFieldByName(name);
         if (field != null) {
-            answer.setField(field, value);
+            response.setField(field, value);
         }
     }
 }

@@ -22,10 +22,10 @@ public final class HealthReasonInterceptor implements ServerInterceptor {
     /** Characters that are not allowed in a header. */
     private static final Pattern NOT_ASCII = Pattern.compile("[^\\x20-\\x7e]");
 
-    private final Supplier<Optional<String>> obstacle;
+    private final Supplier<Optional<String>> notReadyReason;
 
-    public HealthReasonInterceptor(Supplier<Optional<String>> obstacle) {
-        this.obstacle = obstacle;
+    public HealthReasonInterceptor(Supplier<Optional<String>> notReadyReason) {
+        this.notReadyReason = notReadyReason;
     }
 
     @Override
@@ -37,7 +37,7 @@ public final class HealthReasonInterceptor implements ServerInterceptor {
         return next.startCall(new SimpleForwardingServerCall<>(call) {
             @Override
             public void close(Status status, Metadata trailers) {
-                obstacle.get().ifPresent(
+                notReadyReason.get().ifPresent(
                         reason -> trailers.put(NOT_READY, NOT_ASCII.matcher(reason).replaceAll("?")));
                 super.close(status, trailers);
             }

@@ -23,12 +23,12 @@ import java.util.Optional;
  */
 public final class IdempotentRequest<R extends Message> implements Decision<R> {
 
-    private static final int MAX_ID = 64;
+    private static final int MAX_ID_LENGTH = 64;
 
     private final String method;
     private final RequestId id;
     private final ByteString digest;
-    private final MethodDescriptor.Marshaller<R> answers;
+    private final MethodDescriptor.Marshaller<R> responseMarshaller;
     private final Decision<R> decision;
     private final String author;
 
@@ -38,76 +38,76 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
      * @param request a message with a {@link RequestId} in its {@code request} field
      */
     public <Q extends Message> IdempotentRequest(MethodDescriptor<Q, R> method, Q request, Decision<R> decision) {
-        this.method = name(method);
+        this.method = methodName(method);
         this.id = idOf(request);
         // Computed here and not in decide, which runs on the single leader thread.
         this.digest = id.getId().isEmpty() ? ByteString.EMPTY : digestOf(request);
-        this.answers = method.getResponseMarshaller();
+        this.responseMarshaller = method.getResponseMarshaller();
         this.decision = decision;
-        this.author = Caller.current().equals(Caller.NOBODY) ? "" : Caller.current().words();
+        this.author = Caller.current().equals(Caller.NOBODY) ? "" : Caller.current().describe();
     }
 
     /** True if a request with this id was already decided and its response is still recorded. */
-    public static <Q extends Message> boolean answered(ClusterState pending, MethodDescriptor<Q, ?> method, Q request) {
+    public static <Q extends Message> boolean isRecorded(ClusterState pending, MethodDescriptor<Q, ?> method, Q request) {
         RequestId id = idOf(request);
-        return !id.getId().isEmpty() && pending.request(key(name(method), id)).isPresent();
+        return !id.getId().isEmpty() && pending.request(recordKey(methodName(method), id)).isPresent();
     }
 
     @Override
     public DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException {
         if (id.getId().isEmpty()) {
-            DecisionResult<R> decided = decision.decide(pending, nowMillis);
-            return new DecisionResult<>(decided.mutations(), decided.request(), decided.answer(), author);
+            DecisionResult<R> result = decision.decide(pending, nowMillis);
+            return new DecisionResult<>(result.mutations(), result.request(), result.response(), author);
         }
-        RequestChecks.require(id.getId().length() <= MAX_ID,
-                "request id: " + SpecValidation.quoted(id.getId()) + " is longer than " + MAX_ID + " characters");
-        Optional<RequestRecord> known = pending.request(key(method, id));
-        if (known.isPresent()) {
-            requireSameRequest(known.get());
-            return DecisionResult.unchanged(answer(known.get()));
+        RequestChecks.require(id.getId().length() <= MAX_ID_LENGTH,
+                "request id: " + SpecValidation.quote(id.getId()) + " is longer than " + MAX_ID_LENGTH + " characters");
+        Optional<RequestRecord> recorded = pending.request(recordKey(method, id));
+        if (recorded.isPresent()) {
+            requireSameRequest(recorded.get());
+            return DecisionResult.unchanged(recordedResponse(recorded.get()));
         }
         if (id.getFirstIndex() != 0 && Long.compareUnsigned(id.getFirstIndex(), pending.requestHorizon()) < 0) {
             throw new RejectedException(RejectedException.Kind.OUTCOME_UNKNOWN, "outcome unknown: this request was first tried at index "
                     + Long.toUnsignedString(id.getFirstIndex())
                     + " and answers that old are forgotten: look whether it took effect before sending it as a new one");
         }
-        DecisionResult<R> decided = decision.decide(pending, nowMillis);
+        DecisionResult<R> result = decision.decide(pending, nowMillis);
         RequestRecord record = RequestRecord.newBuilder()
-                .setId(key(method, id))
-                .setResponse(decided.answer().toByteString())
+                .setId(recordKey(method, id))
+                .setResponse(result.response().toByteString())
                 .setRequestDigest(digest)
                 .build();
-        return new DecisionResult<>(decided.mutations(), Optional.of(record), decided.answer(), author);
+        return new DecisionResult<>(result.mutations(), Optional.of(record), result.response(), author);
     }
 
-    private void requireSameRequest(RequestRecord known) throws RejectedException {
-        RequestChecks.require(known.getRequestDigest().isEmpty() || known.getRequestDigest().equals(digest),
-                "request id: " + SpecValidation.quoted(id.getId()) + " was used for another " + method
+    private void requireSameRequest(RequestRecord recorded) throws RejectedException {
+        RequestChecks.require(recorded.getRequestDigest().isEmpty() || recorded.getRequestDigest().equals(digest),
+                "request id: " + SpecValidation.quote(id.getId()) + " was used for another " + method
                         + " request: nothing was done; give each request an id of its own");
     }
 
-    private R answer(RequestRecord record) {
-        return answers.parse(record.getResponse().newInput());
+    private R recordedResponse(RequestRecord record) {
+        return responseMarshaller.parse(record.getResponse().newInput());
     }
 
-    private static String name(MethodDescriptor<?, ?> method) {
+    private static String methodName(MethodDescriptor<?, ?> method) {
         return Objects.requireNonNull(method.getBareMethodName());
     }
 
-    private static String key(String method, RequestId id) {
+    private static String recordKey(String method, RequestId id) {
         return method + ':' + id.getId();
     }
 
     private static RequestId idOf(Message request) {
-        return (RequestId) request.getField(idPart(request));
+        return (RequestId) request.getField(idField(request));
     }
 
     private static ByteString digestOf(Message request) {
         return ByteString
-                .copyFrom(Certificates.sha256(request.toBuilder().clearField(idPart(request)).build().toByteArray()));
+                .copyFrom(Certificates.sha256(request.toBuilder().clearField(idField(request)).build().toByteArray()));
     }
 
-    private static FieldDescriptor idPart(Message request) {
+    private static FieldDescriptor idField(Message request) {
         return request.getDescriptorForType().findFieldByName("request");
     }
 }

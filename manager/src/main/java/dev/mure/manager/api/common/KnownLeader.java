@@ -17,5 +17,5 @@ public interface KnownLeader {
      * True if this manager, as leader, is in contact with the given manager. Undefined while this manager is not the
      * leader.
      */
-    boolean hears(String nodeId);
+    boolean isInContactWith(String nodeId);
 }

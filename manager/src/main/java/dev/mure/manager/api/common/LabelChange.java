@@ -16,13 +16,13 @@ public record LabelChange(List<String> removed, List<Label> added) {
      * @param owner the labelled object, for messages
      * @throws RejectedException if a label is invalid, a label to remove is absent, or there would be too many labels
      */
-    public List<Label> applyTo(String owner, List<Label> present) throws RejectedException {
+    public List<Label> applyTo(String owner, List<Label> current) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.checkLabels("label-add", added));
         TreeMap<String, String> labels = new TreeMap<>();
-        present.forEach(label -> labels.put(label.getKey(), label.getValue()));
+        current.forEach(label -> labels.put(label.getKey(), label.getValue()));
         for (String key : removed) {
             RequestChecks.require(labels.containsKey(key),
-                    "label-rm: " + owner + " has no label " + SpecValidation.quoted(key));
+                    "label-rm: " + owner + " has no label " + SpecValidation.quote(key));
             labels.remove(key);
         }
         added.forEach(label -> labels.put(label.getKey(), label.getValue()));

@@ -30,13 +30,13 @@ public interface Membership {
     List<String> votersOf(String nodeId);
 
     /** True if the Raft member is a voter. */
-    boolean votes(String raftPeerId);
+    boolean isVoter(String raftPeerId);
 
     /**
      * Removes a member from the voters. A no-op if it is not a voter. Leader only.
      *
      * @throws RejectedException if the remaining voters would have no quorum; nothing is changed
      */
-    void release(String raftPeerId, Duration timeout)
+    void removeVoter(String raftPeerId, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
 }

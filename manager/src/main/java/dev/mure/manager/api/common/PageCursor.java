@@ -19,14 +19,14 @@ import java.util.Comparator;
  *
  * @param createdVersion larger for newer tasks
  */
-public record PageCursor(String name, String id, int slot, long created, String taskId) implements Comparable<PageCursor> {
+public record PageCursor(String name, String id, int slot, long createdVersion, String taskId) implements Comparable<PageCursor> {
 
     /** Tasks without a service sort last. */
-    private static final Comparator<PageCursor> ORDER = Comparator.comparing((PageCursor place) -> place.id().isEmpty())
+    private static final Comparator<PageCursor> ORDER = Comparator.comparing((PageCursor cursor) -> cursor.id().isEmpty())
             .thenComparing(PageCursor::name)
             .thenComparing(PageCursor::id)
             .thenComparingInt(PageCursor::slot)
-            .thenComparing(PageCursor::created, Comparator.reverseOrder())
+            .thenComparing(PageCursor::createdVersion, Comparator.reverseOrder())
             .thenComparing(PageCursor::taskId);
 
     public static PageCursor of(String name, String id) {
@@ -34,7 +34,7 @@ public record PageCursor(String name, String id, int slot, long created, String 
     }
 
     /** Returns the cursor of a task of this service. */
-    public PageCursor task(Task task) {
+    public PageCursor forTask(Task task) {
         return new PageCursor(name, id, task.getSlot(), task.getMeta().getCreatedVersion(), task.getId());
     }
 
@@ -44,13 +44,13 @@ public record PageCursor(String name, String id, int slot, long created, String 
     }
 
     /** Encodes the cursor as the page token that clients send back. */
-    String token() {
+    String toToken() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeUTF(name);
             out.writeUTF(id);
             out.writeInt(slot);
-            out.writeLong(created);
+            out.writeLong(createdVersion);
             out.writeUTF(taskId);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -63,7 +63,7 @@ public record PageCursor(String name, String id, int slot, long created, String 
                 new DataInputStream(new ByteArrayInputStream(Base64.getUrlDecoder().decode(token)))) {
             return new PageCursor(in.readUTF(), in.readUTF(), in.readInt(), in.readLong(), in.readUTF());
         } catch (IOException | IllegalArgumentException e) {
-            throw new RejectedException(RejectedException.Kind.INVALID, "page_token: " + SpecValidation.quoted(token)
+            throw new RejectedException(RejectedException.Kind.INVALID, "page_token: " + SpecValidation.quote(token)
                     + " is none: give the next_page_token of the page before, or nothing for the first");
         }
     }

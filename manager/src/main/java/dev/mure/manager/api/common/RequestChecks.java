@@ -14,8 +14,8 @@ public final class RequestChecks {
 
     private RequestChecks() {}
 
-    public static void require(boolean holds, String message) throws RejectedException {
-        if (!holds) {
+    public static void require(boolean condition, String message) throws RejectedException {
+        if (!condition) {
             throw new RejectedException(RejectedException.Kind.INVALID, message);
         }
     }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  *
  * @param nextToken the token for the next page; empty on the last page
  */
-public record ResultPage<V extends Message>(List<V> elements, String next) {
+public record ResultPage<V extends Message>(List<V> elements, String nextToken) {
 
     /** Leaves space for the rest of the response. */
     private static final int MAX_BYTES = Limits.MESSAGE_BYTES - (64 << 10);
@@ -28,37 +28,37 @@ public record ResultPage<V extends Message>(List<V> elements, String next) {
      * @param size the maximum number of elements; 0 for all
      * @param token the token from the previous page; empty for the first page
      */
-    public record Wanted(int size, String token) {}
+    public record PageRequest(int size, String token) {}
 
-    private record Placed<T>(PageCursor place, T element) {}
+    private record Positioned<T>(PageCursor cursor, T element) {}
 
     /**
      * Sorts a list and returns the requested page.
      *
      * @param view converts an element to its API representation
      */
-    public static <T, V extends Message> ResultPage<V> of(Stream<T> list, Function<T, PageCursor> place, Function<T, V> view,
-            Wanted wanted) throws RejectedException {
-        Optional<PageCursor> before = wanted.token.isEmpty() ? Optional.empty() : Optional.of(PageCursor.parse(wanted.token));
-        List<Placed<T>> rest = list.map(element -> new Placed<>(place.apply(element), element))
-                .filter(placed -> before.isEmpty() || placed.place.compareTo(before.get()) > 0)
-                .sorted(Comparator.comparing(Placed::place))
+    public static <T, V extends Message> ResultPage<V> of(Stream<T> list, Function<T, PageCursor> cursor, Function<T, V> view,
+            PageRequest request) throws RejectedException {
+        Optional<PageCursor> after = request.token.isEmpty() ? Optional.empty() : Optional.of(PageCursor.parse(request.token));
+        List<Positioned<T>> remaining = list.map(element -> new Positioned<>(cursor.apply(element), element))
+                .filter(positioned -> after.isEmpty() || positioned.cursor.compareTo(after.get()) > 0)
+                .sorted(Comparator.comparing(Positioned::cursor))
                 .toList();
         List<V> page = new ArrayList<>();
         long bytes = 0;
-        for (Placed<T> placed : rest) {
-            V shown = view.apply(placed.element);
-            bytes += MessageChunks.bytes(shown);
-            if (wanted.size == 0 && bytes > MAX_BYTES) {
+        for (Positioned<T> positioned : remaining) {
+            V message = view.apply(positioned.element);
+            bytes += MessageChunks.encodedSize(message);
+            if (request.size == 0 && bytes > MAX_BYTES) {
                 throw Status.RESOURCE_EXHAUSTED
                         .withDescription("the answer would have more than 16 MiB: ask for less with a filter, or for"
                                 + " pages with page_size")
                         .asRuntimeException();
             }
-            if (wanted.size != 0 && !page.isEmpty() && (page.size() == wanted.size || bytes > MessageChunks.MAX_BYTES)) {
-                return new ResultPage<>(page, rest.get(page.size() - 1).place.token());
+            if (request.size != 0 && !page.isEmpty() && (page.size() == request.size || bytes > MessageChunks.MAX_BYTES)) {
+                return new ResultPage<>(page, remaining.get(page.size() - 1).cursor.toToken());
             }
-            page.add(shown);
+            page.add(message);
         }
         return new ResultPage<>(page, "");
     }

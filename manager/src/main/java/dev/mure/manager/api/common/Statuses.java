@@ -28,40 +28,40 @@ public final class Statuses {
      * The trailer that names the type of an error's (empty) detail message. The HTTP server forwards it as an error
      * detail.
      */
-    public static final Metadata.Key<String> DETAIL =
+    public static final Metadata.Key<String> DETAIL_TYPE =
             Metadata.Key.of("mure-error-detail", Metadata.ASCII_STRING_MARSHALLER);
 
     /** The standard trailer for gRPC error details. */
-    static final Metadata.Key<com.google.rpc.Status> DETAILS = Metadata.Key.of("grpc-status-details-bin",
+    static final Metadata.Key<com.google.rpc.Status> STATUS_DETAILS = Metadata.Key.of("grpc-status-details-bin",
             ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
 
     private Statuses() {}
 
-    public static StatusRuntimeException of(RejectedException refusal) {
-        Status status = switch (refusal.kind()) {
+    public static StatusRuntimeException of(RejectedException rejection) {
+        Status status = switch (rejection.kind()) {
             case INVALID -> Status.INVALID_ARGUMENT;
             case NOT_FOUND -> Status.NOT_FOUND;
             case ALREADY_EXISTS -> Status.ALREADY_EXISTS;
             case FAILED_PRECONDITION -> Status.FAILED_PRECONDITION;
             case CONFLICT -> Status.ABORTED;
             case OUTCOME_UNKNOWN -> Status.UNKNOWN;
-            case MISTAKE -> Status.INTERNAL;
+            case INTERNAL -> Status.INTERNAL;
         };
-        Status described = status.withDescription(refusal.getMessage());
-        return refusal.kind() == RejectedException.Kind.OUTCOME_UNKNOWN
+        Status described = status.withDescription(rejection.getMessage());
+        return rejection.kind() == RejectedException.Kind.OUTCOME_UNKNOWN
                 ? described.asRuntimeException(
-                        detailed(described, AnswerForgotten.getDefaultInstance(), new Metadata()))
+                        withDetail(described, AnswerForgotten.getDefaultInstance(), new Metadata()))
                 : described.asRuntimeException();
     }
 
     /** Adds an error detail to the trailers, both in the standard gRPC encoding and by type name. */
-    private static Metadata detailed(Status status, Message detail, Metadata trailers) {
-        trailers.put(DETAILS, com.google.rpc.Status.newBuilder()
+    private static Metadata withDetail(Status status, Message detail, Metadata trailers) {
+        trailers.put(STATUS_DETAILS, com.google.rpc.Status.newBuilder()
                 .setCode(status.getCode().value())
                 .setMessage(Objects.requireNonNullElse(status.getDescription(), ""))
                 .addDetails(Any.pack(detail))
                 .build());
-        trailers.put(DETAIL, detail.getDescriptorForType().getFullName());
+        trailers.put(DETAIL_TYPE, detail.getDescriptorForType().getFullName());
         return trailers;
     }
 
@@ -72,14 +72,14 @@ public final class Statuses {
 
     public static StatusRuntimeException of(NotLeadingException e) {
         return Status.UNAVAILABLE.withDescription("no leader here: " + e.getMessage() + "; try again")
-                .asRuntimeException(notTaken());
+                .asRuntimeException(notLeadingTrailers());
     }
 
     /**
      * Returns the trailers that, with UNAVAILABLE, guarantee that the request had no effect and can be retried on
      * another manager.
      */
-    public static Metadata notTaken() {
+    public static Metadata notLeadingTrailers() {
         Metadata trailers = new Metadata();
         trailers.put(NOT_LEADING, "1");
         return trailers;
@@ -87,31 +87,31 @@ public final class Statuses {
 
     /** Returns the status for any request from a removed node. Retrying on another manager is pointless. */
     public static Status removed(String nodeId) {
-        return Status.PERMISSION_DENIED.withDescription(removedLine(nodeId));
+        return Status.PERMISSION_DENIED.withDescription(removedMessage(nodeId));
     }
 
-    public static String removedLine(String nodeId) {
+    public static String removedMessage(String nodeId) {
         return "node " + nodeId + " was removed from this cluster: to come back it needs an empty data directory";
     }
 
     /** Returns the error for a lost quorum: the request had no effect, and an immediate retry is pointless. */
-    public static StatusException quorumLost(String line) {
-        Status status = Status.UNAVAILABLE.withDescription(line);
-        return status.asException(detailed(status, QuorumLost.getDefaultInstance(), notTaken()));
+    public static StatusException quorumLost(String message) {
+        Status status = Status.UNAVAILABLE.withDescription(message);
+        return status.asException(withDetail(status, QuorumLost.getDefaultInstance(), notLeadingTrailers()));
     }
 
     /**
      * Returns the error for a locked manager: an immediate retry here is pointless, but another manager may respond.
      */
-    public static StatusException locked(String line) {
-        Status status = Status.UNAVAILABLE.withDescription(line);
-        return status.asException(detailed(status, ManagerLocked.getDefaultInstance(), new Metadata()));
+    public static StatusException locked(String message) {
+        Status status = Status.UNAVAILABLE.withDescription(message);
+        return status.asException(withDetail(status, ManagerLocked.getDefaultInstance(), new Metadata()));
     }
 
     public static StatusRuntimeException of(OutcomeUnknownException e) {
         Status status = Status.UNKNOWN
                 .withDescription("outcome unknown: " + e.getMessage() + "; repeat with the same request id, or look");
-        return status.asRuntimeException(detailed(status, OutcomeUnknown.getDefaultInstance(), new Metadata()));
+        return status.asRuntimeException(withDetail(status, OutcomeUnknown.getDefaultInstance(), new Metadata()));
     }
 
     public static StatusRuntimeException of(TimeoutException e) {
@@ -125,12 +125,12 @@ public final class Statuses {
     }
 
     /** True if the response reports that the request had no effect because the manager is not the leader. */
-    public static boolean saysNotLeading(Status status, Metadata trailers) {
+    public static boolean isNotLeading(Status status, Metadata trailers) {
         return status.getCode() == Status.Code.UNAVAILABLE && trailers.containsKey(NOT_LEADING);
     }
 
     /** Returns a human-readable one-line message for any error. */
-    public static String line(Throwable e) {
+    public static String message(Throwable e) {
         Status status = Status.fromThrowable(e);
         String text = e instanceof StatusException || e instanceof StatusRuntimeException
                 ? status.getDescription()

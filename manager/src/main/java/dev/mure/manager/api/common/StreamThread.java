@@ -13,14 +13,14 @@ public final class StreamThread {
 
     /** Starts a thread in the gRPC context of the current call. */
     public static void start(String name, Runnable work) {
-        Thread.ofVirtual().name(name).start(Context.current().wrap(untilTheServerEnds(work)));
+        Thread.ofVirtual().name(name).start(Context.current().wrap(ignoringServerShutdown(work)));
     }
 
     /**
      * Ignores the exception that a send throws once the server's executors have shut down; there is no client left to
      * notify.
      */
-    static Runnable untilTheServerEnds(Runnable work) {
+    static Runnable ignoringServerShutdown(Runnable work) {
         return () -> {
             try {
                 work.run();

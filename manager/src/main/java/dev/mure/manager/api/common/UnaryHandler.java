@@ -12,14 +12,14 @@ import java.util.concurrent.TimeoutException;
 @FunctionalInterface
 public interface UnaryHandler<R> {
 
-    R find() throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException, StatusException,
+    R handle() throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException, StatusException,
             InterruptedException;
 
     /** Runs the handler, and sends its response or the status for its exception. */
-    static <R> void answer(StreamObserver<R> out, UnaryHandler<R> answering) {
-        R found;
+    static <R> void respond(StreamObserver<R> out, UnaryHandler<R> handler) {
+        R response;
         try {
-            found = answering.find();
+            response = handler.handle();
         } catch (RejectedException e) {
             out.onError(Statuses.of(e));
             return;
@@ -40,7 +40,7 @@ public interface UnaryHandler<R> {
             Thread.currentThread().interrupt();
             return;
         }
-        out.onNext(found);
+        out.onNext(response);
         out.onCompleted();
     }
 }

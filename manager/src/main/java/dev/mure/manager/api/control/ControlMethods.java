@@ -35,7 +35,7 @@ import java.util.concurrent.TimeoutException;
 public final class ControlMethods {
 
     /** A group of related methods. */
-    public interface Subject {
+    public interface MethodGroup {
         void addTo(ControlMethods methods);
     }
 
@@ -43,24 +43,24 @@ public final class ControlMethods {
      * Builds the decision for a write request. Runs outside the leader thread, so it can first gather any data that the
      * decision needs.
      */
-    public interface Preparation<Q, R> {
+    public interface WriteHandler<Q, R> {
         Decision<R> decision(Q request)
                 throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
     }
 
     /** Builds the response to a read from a state. The state index and staleness fields are filled in afterwards. */
-    public interface View<Q, R> {
+    public interface ReadHandler<Q, R> {
         R of(Q request, ClusterState state) throws RejectedException, InterruptedException;
     }
 
     /** Builds one page of a list. */
-    public interface Listing<Q, V extends Message> {
+    public interface ListHandler<Q, V extends Message> {
         ResultPage<V> of(Q request, ClusterState state) throws RejectedException, InterruptedException;
     }
 
     /** Computes a response without the standard read or write handling. */
-    public interface Search<Q, R> {
-        R find(Q request) throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException,
+    public interface CustomHandler<Q, R> {
+        R handle(Q request) throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException,
                 StatusException, InterruptedException;
     }
 
@@ -79,30 +79,30 @@ public final class ControlMethods {
      *
      * @throws IllegalStateException if a method has no handler
      */
-    public static ServerServiceDefinition of(Decisions decisions, ClusterReads reads, Subject... subjects) {
+    public static ServerServiceDefinition of(Decisions decisions, ClusterReads reads, MethodGroup... groups) {
         ControlMethods methods = new ControlMethods(decisions, reads);
-        for (Subject subject : subjects) {
-            subject.addTo(methods);
+        for (MethodGroup group : groups) {
+            group.addTo(methods);
         }
         return methods.service.build();
     }
 
     /** Binds a write. A retry with the same request id gets the original response. */
     public <Q extends Message, R extends Message> void write(MethodDescriptor<Q, R> method,
-            Preparation<Q, R> preparation) {
-        answer(method, request -> decisions.commit(
-                new IdempotentRequest<>(method, request, preparation.decision(request)), LeaderForwarding.timeLeft()));
+            WriteHandler<Q, R> handler) {
+        unary(method, request -> decisions.commit(
+                new IdempotentRequest<>(method, request, handler.decision(request)), LeaderForwarding.timeLeft()));
     }
 
-    public <Q extends Message, R extends Message> void read(MethodDescriptor<Q, R> method, View<Q, R> view) {
-        answer(method, request -> {
-            Consistency wanted = consistency(request);
+    public <Q extends Message, R extends Message> void read(MethodDescriptor<Q, R> method, ReadHandler<Q, R> handler) {
+        unary(method, request -> {
+            Consistency requested = consistency(request);
             try {
-                ClusterState state = reads.read(wanted, LeaderForwarding.timeLeft());
-                Freshness freshness = wanted == Consistency.CONSISTENCY_STALE
+                ClusterState state = reads.read(requested, LeaderForwarding.timeLeft());
+                Freshness freshness = requested == Consistency.CONSISTENCY_STALE
                         ? Freshness.stale(reads.leaderlessSince())
                         : Freshness.LINEARIZABLE;
-                return freshness.on(view.of(request, state), state, reads.nowMillis());
+                return freshness.stamp(handler.of(request, state), state, reads.nowMillis());
             } catch (InterruptedException e) {
                 throw Statuses.interrupted();
             }
@@ -111,17 +111,17 @@ public final class ControlMethods {
 
     /** Binds a paginated read, whose response has the list as its first field and a {@code next_page_token}. */
     public <Q extends Message, R extends Message, V extends Message> void list(MethodDescriptor<Q, R> method,
-            Listing<Q, V> listing) {
-        R empty = prototype(method);
-        Descriptor type = empty.getDescriptorForType();
+            ListHandler<Q, V> handler) {
+        R responsePrototype = prototype(method);
+        Descriptor type = responsePrototype.getDescriptorForType();
         FieldDescriptor elements = type.findFieldByNumber(1);
-        FieldDescriptor next = type.findFieldByName("next_page_token");
+        FieldDescriptor nextPageToken = type.findFieldByName("next_page_token");
         read(method, (request, state) -> {
-            ResultPage<V> page = listing.of(request, state);
+            ResultPage<V> page = handler.of(request, state);
             @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
-            R answer = (R) empty.newBuilderForType().setField(elements, page.elements()).setField(next, page.next())
+            R response = (R) responsePrototype.newBuilderForType().setField(elements, page.elements()).setField(nextPageToken, page.nextToken())
                     .build();
-            return answer;
+            return response;
         });
     }
 
@@ -130,8 +130,8 @@ public final class ControlMethods {
                 ((MethodDescriptor.PrototypeMarshaller<R>) method.getResponseMarshaller()).getMessagePrototype());
     }
 
-    public <Q extends Message, R extends Message> void answer(MethodDescriptor<Q, R> method, Search<Q, R> search) {
-        add(method, ServerCalls.asyncUnaryCall((request, out) -> UnaryHandler.answer(out, () -> search.find(request))));
+    public <Q extends Message, R extends Message> void unary(MethodDescriptor<Q, R> method, CustomHandler<Q, R> handler) {
+        add(method, ServerCalls.asyncUnaryCall((request, out) -> UnaryHandler.respond(out, () -> handler.handle(request))));
     }
 
     public <Q, R> void add(MethodDescriptor<Q, R> method, ServerCallHandler<Q, R> handler) {

@@ -24,12 +24,12 @@ import java.util.function.LongSupplier;
  * Handles Explain, which reports why the cluster has not converged. It is called when something is wrong, so it also
  * works without a leader.
  */
-public final class ExplainCalls implements ControlMethods.Subject {
+public final class ExplainCalls implements ControlMethods.MethodGroup {
 
     /** A longer list would no longer be helpful. */
-    private static final int MOST = 50;
+    private static final int MAX_EXPLANATIONS = 50;
     /** Long enough for an election to finish. */
-    private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
+    private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(3);
 
     private final ClusterReads reads;
     private final LongSupplier stateClock;
@@ -48,23 +48,23 @@ public final class ExplainCalls implements ControlMethods.Subject {
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.answer(ControlGrpc.getExplainMethod(), request -> {
-            Optional<ClusterState> current = current();
+        methods.unary(ControlGrpc.getExplainMethod(), request -> {
+            Optional<ClusterState> current = tryLinearizableRead();
             ClusterState state = current.orElseGet(reads::stale);
-            List<Explanation> found = found(request, state);
+            List<Explanation> found = explain(request, state);
             return (current.isPresent() ? Freshness.LINEARIZABLE : Freshness.stale(reads.leaderlessSince()))
-                    .on(ExplainResponse.newBuilder()
-                            .addAllExplanations(found.stream().limit(MOST).toList())
-                            .setLeftOut(Math.max(0, found.size() - MOST))
+                    .stamp(ExplainResponse.newBuilder()
+                            .addAllExplanations(found.stream().limit(MAX_EXPLANATIONS).toList())
+                            .setLeftOut(Math.max(0, found.size() - MAX_EXPLANATIONS))
                             .build(), state, stateClock.getAsLong());
         });
     }
 
     /** Returns the result of a linearizable read; empty if no leader confirms it soon. */
-    private Optional<ClusterState> current() throws StatusException, InterruptedException {
-        Duration left = LeaderForwarding.timeLeft().dividedBy(2);
+    private Optional<ClusterState> tryLinearizableRead() throws StatusException, InterruptedException {
+        Duration timeout = LeaderForwarding.timeLeft().dividedBy(2);
         try {
-            return Optional.of(reads.linearizable(left.compareTo(LEADER_WAIT) < 0 ? left : LEADER_WAIT));
+            return Optional.of(reads.linearizable(timeout.compareTo(LEADER_WAIT_TIMEOUT) < 0 ? timeout : LEADER_WAIT_TIMEOUT));
         } catch (StatusException e) {
             if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                 throw e;
@@ -73,7 +73,7 @@ public final class ExplainCalls implements ControlMethods.Subject {
         }
     }
 
-    private List<Explanation> found(ExplainRequest request, ClusterState state) throws RejectedException {
+    private List<Explanation> explain(ExplainRequest request, ClusterState state) throws RejectedException {
         Explanations explanations = new Explanations(state, stateClock.getAsLong(), ManagerObserver.of(quorum, state));
         if (request.getSubjectsCount() == 0) {
             return explanations.all();

@@ -26,19 +26,19 @@ import java.util.function.Function;
 public final class Forecaster {
 
     /** A plan that takes longer is returned incomplete. */
-    private static final Duration LONGEST = Duration.ofSeconds(2);
+    private static final Duration MAX_PLAN_TIME = Duration.ofSeconds(2);
 
     /**
      * The result of a decision that is not committed.
      *
      * @param state the state before the decision
      */
-    public record Trial<A>(ClusterState state, long nowMillis, DecisionResult<A> decided) {}
+    public record DryRun<A>(ClusterState state, long nowMillis, DecisionResult<A> result) {}
 
-    private record Moment(ClusterState state, long nowMillis) {}
+    private record PendingSnapshot(ClusterState state, long nowMillis) {}
 
     private final Decisions decisions;
-    private final Semaphore turns = new Semaphore(1, true);
+    private final Semaphore permit = new Semaphore(1, true);
 
     public Forecaster(Decisions decisions) {
         this.decisions = decisions;
@@ -49,11 +49,11 @@ public final class Forecaster {
      *
      * @throws RejectedException if the real request would be rejected, with the same reason
      */
-    public <A> Trial<A> trial(Decision<A> decision)
+    public <A> DryRun<A> dryRun(Decision<A> decision)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Moment moment = decisions.commit((pending, now) -> DecisionResult.unchanged(new Moment(pending, now)),
+        PendingSnapshot snapshot = decisions.commit((pending, now) -> DecisionResult.unchanged(new PendingSnapshot(pending, now)),
                 LeaderForwarding.timeLeft());
-        return new Trial<>(moment.state, moment.nowMillis, decision.decide(moment.state, moment.nowMillis));
+        return new DryRun<>(snapshot.state, snapshot.nowMillis, decision.decide(snapshot.state, snapshot.nowMillis));
     }
 
     /**
@@ -61,14 +61,14 @@ public final class Forecaster {
      *
      * @param plan receives a supplier that returns false when the plan has to stop
      */
-    public <R> R ahead(Function<BooleanSupplier, R> plan) throws InterruptedException {
-        if (!turns.tryAcquire(LeaderForwarding.timeLeft().toMillis(), TimeUnit.MILLISECONDS)) {
+    public <R> R simulate(Function<BooleanSupplier, R> plan) throws InterruptedException {
+        if (!permit.tryAcquire(LeaderForwarding.timeLeft().toMillis(), TimeUnit.MILLISECONDS)) {
             throw Status.RESOURCE_EXHAUSTED.withDescription("other plans are being made: try again")
                     .asRuntimeException();
         }
-        Deadline end = Deadline.in(LONGEST);
+        Deadline deadline = Deadline.after(MAX_PLAN_TIME);
         FutureTask<R> work =
-                new FutureTask<>(() -> plan.apply(() -> !end.isOver() && !Thread.currentThread().isInterrupted()));
+                new FutureTask<>(() -> plan.apply(() -> !deadline.isExpired() && !Thread.currentThread().isInterrupted()));
         try {
             Thread.ofPlatform().daemon().name("plan").start(work);
             return work.get();
@@ -76,7 +76,7 @@ public final class Forecaster {
             throw new IllegalStateException("a plan failed", e.getCause());
         } finally {
             work.cancel(true);
-            turns.release();
+            permit.release();
         }
     }
 }

@@ -16,13 +16,13 @@ public final class ManagerObserver {
 
     /** Returns this manager's current observations. */
     public static ManagerObservations of(Quorum quorum, ClusterState state) {
-        Map<String, Instant> silent = new HashMap<>();
+        Map<String, Instant> unresponsiveSince = new HashMap<>();
         for (Node node : state.nodes()) {
             if (node.hasManager()) {
-                quorum.silentSince(node.getId()).ifPresent(since -> silent.put(node.getId(), since));
+                quorum.unreachableSince(node.getId()).ifPresent(since -> unresponsiveSince.put(node.getId(), since));
             }
         }
-        return new ManagerObservations(quorum.lost(), quorum.leaderlessSince(), silent,
-                RootViews.datesOfOneNotGood(state, Instant.now()));
+        return new ManagerObservations(quorum.lossReason(), quorum.leaderlessSince(), unresponsiveSince,
+                RootViews.validityPeriodIfInvalid(state, Instant.now()));
     }
 }

@@ -24,13 +24,13 @@ import java.util.stream.Stream;
  */
 public final class ObjectLookup {
 
-    private static final int NODES_SHOWN = 5;
+    private static final int MAX_NODES_SHOWN = 5;
 
     private ObjectLookup() {}
 
     /** Resolves a service, ignoring removed ones. */
     public static Service service(ClusterState state, String reference) throws RejectedException {
-        return one("service", reference,
+        return resolve("service", reference,
                 state.service(reference).filter(service -> !service.getRemoved())
                         .or(() -> state.serviceByName(reference)),
                 state.services().stream().filter(service -> !service.getRemoved()), Service::getId);
@@ -41,11 +41,11 @@ public final class ObjectLookup {
         return state.revision(service.getId(), number)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, "service " + service.getName()
                         + " has no revision " + Long.toUnsignedString(number) + ": those kept are "
-                        + keptRevisions(state, service)));
+                        + formatRetainedRevisions(state, service)));
     }
 
     /** Formats the numbers of the retained revisions. */
-    public static String keptRevisions(ClusterState state, Service service) {
+    public static String formatRetainedRevisions(ClusterState state, Service service) {
         return state.revisionsOf(service.getId())
                 .stream()
                 .map(revision -> Long.toString(revision.getNumber()))
@@ -54,7 +54,7 @@ public final class ObjectLookup {
 
     /** Resolves a named object. An older version of a secret or config is found only by its id. */
     public static NamedObject object(ClusterState state, KindCase kind, String reference) throws RejectedException {
-        return one(FileReference.word(kind), reference, exact(state, kind, reference),
+        return resolve(FileReference.kindName(kind), reference, exact(state, kind, reference),
                 state.objects(kind).stream().filter(ObjectLookup::isVisible), NamedObject::getId);
     }
 
@@ -80,23 +80,23 @@ public final class ObjectLookup {
      * until the old entry is removed; the name then refers to the live entry.
      */
     public static Node node(ClusterState state, String reference) throws RejectedException {
-        List<Node> meant = nodes(state, reference);
-        List<Node> there = meant.stream().filter(ObjectLookup::isThere).toList();
-        return single(there.size() == 1 ? there : meant, reference);
+        List<Node> matches = matchingNodes(state, reference);
+        List<Node> live = matches.stream().filter(ObjectLookup::isLive).toList();
+        return requireSingle(live.size() == 1 ? live : matches, reference);
     }
 
     /** Resolves a node for an irreversible operation: a name that several nodes share is rejected as ambiguous. */
-    public static Node onlyNode(ClusterState state, String reference) throws RejectedException {
-        return single(nodes(state, reference), reference);
+    public static Node unambiguousNode(ClusterState state, String reference) throws RejectedException {
+        return requireSingle(matchingNodes(state, reference), reference);
     }
 
-    private static <T> T one(String kind, String reference, Optional<T> exact, Stream<T> all, Function<T, String> id)
+    private static <T> T resolve(String kind, String reference, Optional<T> exact, Stream<T> candidates, Function<T, String> id)
             throws RejectedException {
-        requireWord(kind, reference);
+        requireReference(kind, reference);
         if (exact.isPresent()) {
             return exact.get();
         }
-        List<T> found = all.filter(each -> id.apply(each).startsWith(reference)).toList();
+        List<T> found = candidates.filter(candidate -> id.apply(candidate).startsWith(reference)).toList();
         return switch (found.size()) {
             case 0 -> throw notFound(kind, reference);
             case 1 -> found.getFirst();
@@ -104,8 +104,8 @@ public final class ObjectLookup {
         };
     }
 
-    private static List<Node> nodes(ClusterState state, String reference) throws RejectedException {
-        requireWord("node", reference);
+    private static List<Node> matchingNodes(ClusterState state, String reference) throws RejectedException {
+        requireReference("node", reference);
         Optional<Node> exact = state.node(reference);
         if (exact.isPresent()) {
             return List.of(exact.get());
@@ -116,37 +116,37 @@ public final class ObjectLookup {
                 : named;
     }
 
-    private static Node single(List<Node> found, String reference) throws RejectedException {
+    private static Node requireSingle(List<Node> found, String reference) throws RejectedException {
         return switch (found.size()) {
             case 0 -> throw notFound("node", reference);
             case 1 -> found.getFirst();
             default -> throw ambiguous("node", reference, found.size(), ": use the id, " + found.stream()
                     .sorted(Comparator.comparing(Node::getId))
-                    .limit(NODES_SHOWN)
-                    .map(node -> node.getId() + (isThere(node) ? "" : " (down)"))
-                    .collect(Collectors.joining(" or ")) + (found.size() > NODES_SHOWN ? " …" : ""));
+                    .limit(MAX_NODES_SHOWN)
+                    .map(node -> node.getId() + (isLive(node) ? "" : " (down)"))
+                    .collect(Collectors.joining(" or ")) + (found.size() > MAX_NODES_SHOWN ? " …" : ""));
         };
     }
 
-    private static boolean isThere(Node node) {
+    private static boolean isLive(Node node) {
         return !node.getLeaving() && node.getState() != NodeState.NODE_STATE_DOWN;
     }
 
-    private static void requireWord(String kind, String reference) throws RejectedException {
+    private static void requireReference(String kind, String reference) throws RejectedException {
         RequestChecks.require(!reference.isEmpty(), kind + ": say which one, by id, name or the beginning of its id");
     }
 
     private static RejectedException notFound(String kind, String reference) {
-        return new RejectedException(RejectedException.Kind.NOT_FOUND, kind + ' ' + plain(reference) + " not found");
+        return new RejectedException(RejectedException.Kind.NOT_FOUND, kind + ' ' + formatReference(reference) + " not found");
     }
 
     private static RejectedException ambiguous(String kind, String reference, int matches, String advice) {
         return new RejectedException(RejectedException.Kind.INVALID,
-                kind + ' ' + plain(reference) + " is ambiguous (" + matches + " matches found)" + advice);
+                kind + ' ' + formatReference(reference) + " is ambiguous (" + matches + " matches found)" + advice);
     }
 
     /** Formats a reference for a message: unquoted like Docker, unless it is not a plain word. */
-    public static String plain(String reference) {
-        return SpecValidation.plain(reference);
+    public static String formatReference(String reference) {
+        return SpecValidation.quoteIfNeeded(reference);
     }
 }

@@ -24,7 +24,7 @@ public record SentFields(List<SentField> fields) {
     /** Returns the record of a service combined with that of one of its revisions. */
     public static SentFields of(Service service, Optional<Revision> revision) {
         return new SentFields(Stream.concat(service.getSentFieldsList().stream(),
-                revision.stream().flatMap(one -> one.getSentFieldsList().stream())).toList());
+                revision.stream().flatMap(present -> present.getSentFieldsList().stream())).toList());
     }
 
     /**
@@ -34,12 +34,12 @@ public record SentFields(List<SentField> fields) {
      * @param stored the same spec after resolving references and applying defaults
      */
     public static SentFields of(ClusterState state, ServiceSpec requested, SentSpec sent, ServiceSpec stored) {
-        SpecJson json = SpecJson.of(requested, 0).with(sent.getFieldsList())
+        SpecJson json = SpecJson.of(requested, 0).withSentFields(sent.getFieldsList())
                 .withNetworks(target -> shownTarget(state, stored, target));
         SpecJson complete = SpecJson.of(stored, 0);
         return new SentFields(Stream.concat(
-                complete.differencesOf(json).stream().filter(field -> !SpecJson.isImage(field)),
-                Stream.of(complete.imageOf(json))).toList());
+                complete.diff(json).stream().filter(field -> !SpecJson.isImage(field)),
+                Stream.of(complete.imageField(json))).toList());
     }
 
     /** Swarm replaces a network's name with its id. A network that the service runs without is not shown. */
@@ -53,12 +53,12 @@ public record SentFields(List<SentField> fields) {
         return new SentFields(fields.stream().filter(field -> !SpecJson.isImage(field)).toList());
     }
 
-    public Service.Builder into(Service.Builder service) {
+    public Service.Builder storeIn(Service.Builder service) {
         return service.clearSentFields()
-                .addAllSentFields(fields.stream().filter(field -> !SpecJson.isOfTask(field)).toList());
+                .addAllSentFields(fields.stream().filter(field -> !SpecJson.isTaskField(field)).toList());
     }
 
-    public Revision.Builder into(Revision.Builder revision) {
-        return revision.clearSentFields().addAllSentFields(fields.stream().filter(SpecJson::isOfTask).toList());
+    public Revision.Builder storeIn(Revision.Builder revision) {
+        return revision.clearSentFields().addAllSentFields(fields.stream().filter(SpecJson::isTaskField).toList());
     }
 }

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Handles the streaming calls to tasks: logs, exec and port forwarding. */
-public final class StreamCalls implements ControlMethods.Subject {
+public final class StreamCalls implements ControlMethods.MethodGroup {
 
     private final AppliedState state;
     private final TaskLogs logs;
@@ -33,7 +33,7 @@ public final class StreamCalls implements ControlMethods.Subject {
     public StreamCalls(AppliedState state, AgentStreams agents) {
         this.state = state;
         this.logs = new TaskLogs(state, agents);
-        this.commands = new TaskCommands(agents, target -> running(state.current(), target));
+        this.commands = new TaskCommands(agents, target -> runningTask(state.current(), target));
     }
 
     @Override
@@ -45,7 +45,7 @@ public final class StreamCalls implements ControlMethods.Subject {
 
     private void readLogs(ReadLogsRequest request, StreamObserver<ReadLogsResponse> out) {
         try {
-            logs.read(selection(state.current(), request), request.getRange(),
+            logs.read(selectLogs(state.current(), request), request.getRange(),
                     request.getReceivedList().stream()
                             .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last)),
                     out);
@@ -54,24 +54,24 @@ public final class StreamCalls implements ControlMethods.Subject {
         }
     }
 
-    private static TaskLogs.Selection selection(ClusterState state, ReadLogsRequest request) throws RejectedException {
+    private static TaskLogs.Selection selectLogs(ClusterState state, ReadLogsRequest request) throws RejectedException {
         if (!request.getStack().isEmpty()) {
             RequestChecks.require(request.getTarget().isEmpty(), "target: a stack is given as well: say one of them");
             if (servicesOf(state, request.getStack()).isEmpty()) {
-                throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such stack: " + ObjectLookup.plain(request.getStack()));
+                throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such stack: " + ObjectLookup.formatReference(request.getStack()));
             }
-            return new TaskLogs.Selection(at -> servicesOf(at, request.getStack()), Optional.empty());
+            return new TaskLogs.Selection(current -> servicesOf(current, request.getStack()), Optional.empty());
         }
-        Optional<Task> task = task(state, request.getTarget());
+        Optional<Task> task = findTask(state, request.getTarget());
         String service =
-                task.isPresent() ? task.get().getServiceId() : service(state, request.getTarget()).getId();
+                task.isPresent() ? task.get().getServiceId() : findService(state, request.getTarget()).getId();
         return new TaskLogs.Selection(_ -> List.of(service), task.map(Task::getId));
     }
 
     private static List<String> servicesOf(ClusterState state, String stack) {
         return state.services()
                 .stream()
-                .filter(service -> StackLabel.names(service.getLabelsList(), stack))
+                .filter(service -> StackLabel.belongsTo(service.getLabelsList(), stack))
                 .map(Service::getId)
                 .toList();
     }
@@ -80,50 +80,50 @@ public final class StreamCalls implements ControlMethods.Subject {
      * Resolves a task by id, slot name or id prefix. Returns empty if the target is a service's exact name or id, which
      * takes precedence.
      */
-    private static Optional<Task> task(ClusterState state, String target) throws RejectedException {
+    private static Optional<Task> findTask(ClusterState state, String target) throws RejectedException {
         RequestChecks.require(!target.isEmpty(), "target: say which service or task");
         if (state.task(target).isPresent() || state.serviceByName(target).isPresent()
                 || state.service(target).isPresent()) {
             return state.task(target);
         }
-        Optional<Task> ofSlot = TaskLookup.bySlot(state, target);
-        if (ofSlot.isPresent()) {
-            return ofSlot;
+        Optional<Task> bySlot = TaskLookup.bySlot(state, target);
+        if (bySlot.isPresent()) {
+            return bySlot;
         }
-        List<Task> found = state.tasks().stream().filter(task -> task.getId().startsWith(target)).limit(2).toList();
-        return found.size() == 1 ? Optional.of(found.getFirst()) : Optional.empty();
+        List<Task> matches = state.tasks().stream().filter(task -> task.getId().startsWith(target)).limit(2).toList();
+        return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
     }
 
-    private static Service service(ClusterState state, String target) throws RejectedException {
+    private static Service findService(ClusterState state, String target) throws RejectedException {
         try {
             return ObjectLookup.service(state, target);
         } catch (RejectedException e) {
             throw e.kind() == RejectedException.Kind.NOT_FOUND
-                    ? new RejectedException(RejectedException.Kind.NOT_FOUND, "no such task or service: " + ObjectLookup.plain(target))
+                    ? new RejectedException(RejectedException.Kind.NOT_FOUND, "no such task or service: " + ObjectLookup.formatReference(target))
                     : e;
         }
     }
 
     /** Resolves the target to a running task. For a service, picks the task that has been running longest. */
-    private static Task running(ClusterState state, String target) throws RejectedException {
-        Optional<Task> one = task(state, target);
-        if (one.isPresent()) {
-            if (!runs(one.get())) {
-                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "task " + one.get().getId() + " is not running");
+    private static Task runningTask(ClusterState state, String target) throws RejectedException {
+        Optional<Task> explicit = findTask(state, target);
+        if (explicit.isPresent()) {
+            if (!isRunning(explicit.get())) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "task " + explicit.get().getId() + " is not running");
             }
-            return one.get();
+            return explicit.get();
         }
-        Service service = service(state, target);
+        Service service = findService(state, target);
         return state.tasksOfService(service.getId())
                 .stream()
-                .filter(StreamCalls::runs)
+                .filter(StreamCalls::isRunning)
                 .min(Comparator.comparingLong((Task task) -> task.getStatus().getRunningClockMillis())
                         .thenComparingInt(Task::getSlot))
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "no task of service " + service.getName() + " is running"));
     }
 
-    private static boolean runs(Task task) {
+    private static boolean isRunning(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
                 || task.getStatus().getState() == TaskState.TASK_STATE_STARTING;
     }

@@ -35,7 +35,7 @@ public final class SubjectLookup {
         RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, stack, node or task");
         Optional<Service> service = state.service(reference)
                 .or(() -> state.serviceByName(reference))
-                .or(() -> beingRemoved(state, reference));
+                .or(() -> byNameIncludingRemoved(state, reference));
         if (service.isPresent()) {
             return explanations -> explanations.of(service.get());
         }
@@ -47,7 +47,7 @@ public final class SubjectLookup {
         Optional<NamedObject> stack = state.objectNamed(NamedObject.KindCase.STACK, reference);
         String stackName = stack.map(NamedObject::getName).orElse(reference);
         List<Service> members = state.services().stream()
-                .filter(member -> StackLabel.names(member.getLabelsList(), stackName))
+                .filter(member -> StackLabel.belongsTo(member.getLabelsList(), stackName))
                 .sorted(Comparator.comparing(Service::getName))
                 .toList();
         if (stack.isPresent() || !members.isEmpty()) {
@@ -58,7 +58,7 @@ public final class SubjectLookup {
     }
 
     private static Subject byPrefix(ClusterState state, String reference) throws RejectedException {
-        List<Subject> found = Stream.of(
+        List<Subject> matches = Stream.of(
                 state.services()
                         .stream()
                         .filter(service -> service.getId().startsWith(reference))
@@ -73,16 +73,16 @@ public final class SubjectLookup {
                         .<Subject>map(task -> explanations -> explanations.of(task)))
                 .flatMap(subjects -> subjects)
                 .toList();
-        return switch (found.size()) {
+        return switch (matches.size()) {
             case 0 -> throw new RejectedException(RejectedException.Kind.NOT_FOUND,
-                    "no such service, stack, node or task: " + ObjectLookup.plain(reference));
-            case 1 -> found.getFirst();
-            default -> throw new RejectedException(RejectedException.Kind.INVALID, ObjectLookup.plain(reference) + " is ambiguous ("
-                    + found.size() + " matches found): use a name or a longer part of the id");
+                    "no such service, stack, node or task: " + ObjectLookup.formatReference(reference));
+            case 1 -> matches.getFirst();
+            default -> throw new RejectedException(RejectedException.Kind.INVALID, ObjectLookup.formatReference(reference) + " is ambiguous ("
+                    + matches.size() + " matches found): use a name or a longer part of the id");
         };
     }
 
-    private static Optional<Service> beingRemoved(ClusterState state, String name) {
+    private static Optional<Service> byNameIncludingRemoved(ClusterState state, String name) {
         return state.services().stream().filter(service -> service.getName().equals(name)).findFirst();
     }
 }

@@ -25,7 +25,7 @@ final class TaskLookup {
                 .flatMap(service -> state.tasksOfService(service).stream())
                 .filter(task -> reference.equals(SlotName.of(state, task))
                         || reference.equals(SlotName.of(state, task) + '.' + task.getId()))
-                .max(Comparator.comparing(TaskStates::running)
+                .max(Comparator.comparing(TaskStates::isRunning)
                         .thenComparingLong(task -> task.getMeta().getCreatedVersion()));
     }
 }

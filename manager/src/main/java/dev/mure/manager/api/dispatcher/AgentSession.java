@@ -52,9 +52,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
 
-    private static final Duration OWN_STATE = Duration.ofSeconds(5);
+    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
     /** Status messages are only for display, and many statuses must fit into one transaction. */
-    private static final int MAX_TEXT = 2_000;
+    private static final int MAX_MESSAGE_LENGTH = 2_000;
 
     /** The progress of the session, which determines how long the agent may be silent. */
     enum Phase {
@@ -69,25 +69,25 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final ReportQueue reports;
     private final RouteCache routes;
     private final ReportedContainers containers = new ReportedContainers();
-    private final PendingChanges unseen = new PendingChanges();
-    private final Semaphore wakes = new Semaphore(0);
-    private final PendingQueries questions = new PendingQueries();
-    private final AtomicReference<@Nullable Status> ending = new AtomicReference<>();
-    private final AtomicLong openedAt = new AtomicLong();
-    private final AtomicLong acknowledge = new AtomicLong();
-    private final AtomicLong heardNanos;
+    private final PendingChanges pendingChanges = new PendingChanges();
+    private final Semaphore wakeups = new Semaphore(0);
+    private final PendingQueries queries = new PendingQueries();
+    private final AtomicReference<@Nullable Status> endStatus = new AtomicReference<>();
+    private final AtomicLong openedIndex = new AtomicLong();
+    private final AtomicLong committedSequence = new AtomicLong();
+    private final AtomicLong lastActivityNanos;
     private volatile Phase phase = Phase.OPENING;
     private volatile String nodeId = "";
-    private long acknowledged;
-    private String trouble = "";
-    private List<String> managersSent = List.of();
-    private Optional<NodeStanding> standingSent = Optional.empty();
-    private RouteCache.Edition edition = RouteCache.Edition.NONE;
+    private long ackedSequence;
+    private String nodeProblem = "";
+    private List<String> sentManagers = List.of();
+    private Optional<NodeStanding> sentMembership = Optional.empty();
+    private RouteCache.Version routeVersion = RouteCache.Version.NONE;
     /** Time and state index of the last full comparison of the node's tasks. */
     private long comparedNanos;
     private long comparedIndex;
-    private long routesSent;
-    private volatile long routesTaken;
+    private long sentRoutesIndex;
+    private volatile long ackedRoutesIndex;
 
     AgentSession(String id, Caller caller, AgentStream stream, AppliedState applied, SessionRegistry sessions,
             ReportQueue reports, RouteCache routes) {
@@ -98,7 +98,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         this.sessions = sessions;
         this.reports = reports;
         this.routes = routes;
-        heardNanos = new AtomicLong(sessions.nanoTime());
+        lastActivityNanos = new AtomicLong(sessions.nanoTime());
     }
 
     @Override
@@ -112,7 +112,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     /** True if both sessions were opened with a certificate of the same node. */
-    boolean isFrom(AgentSession other) {
+    boolean isSameNodeAs(AgentSession other) {
         return caller.nodeId().equals(other.caller.nodeId());
     }
 
@@ -121,84 +121,84 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     /** Returns the time of the agent's last message. */
-    long heardNanos() {
-        return heardNanos.get();
+    long lastActivityNanos() {
+        return lastActivityNanos.get();
     }
 
     @Override
     public void wake() {
-        wakes.release();
+        wakeups.release();
     }
 
     /** Requests a full comparison, because anything sent to the agent may have changed. */
-    void anythingChanged() {
-        unseen.everything();
+    void onAnyChange() {
+        pendingChanges.markAll();
         wake();
     }
 
     /** Records that these tasks of the node were changed or deleted by the transition to {@code state}. */
-    void tasksChanged(ClusterState state, Collection<String> taskIds) {
-        unseen.tasks(state, taskIds);
+    void onTasksChanged(ClusterState state, Collection<String> taskIds) {
+        pendingChanges.markTasks(state, taskIds);
         wake();
     }
 
     @Override
-    public void heard() {
-        heardNanos.set(sessions.nanoTime());
-        wakes.release();
+    public void onActivity() {
+        lastActivityNanos.set(sessions.nanoTime());
+        wakeups.release();
     }
 
     @Override
-    public void ended(String why) {
-        end(Status.CANCELLED.withDescription(why));
+    public void onEnded(String reason) {
+        end(Status.CANCELLED.withDescription(reason));
     }
 
     /** Ends the session; the first status wins. Thread-safe. */
     void end(Status status) {
-        ending.compareAndSet(null, status);
+        endStatus.compareAndSet(null, status);
         wake();
     }
 
     @Override
-    public boolean over() {
-        return ending.get() != null;
+    public boolean isEnded() {
+        return endStatus.get() != null;
     }
 
     /**
      * True if the agent closed the stream, or its host did after the agent died. False if the agent only went silent or
      * the manager ended the session.
      */
-    boolean endedByAgent() {
-        return endingStatus().getCode() == Status.Code.CANCELLED;
+    boolean wasEndedByAgent() {
+        return finalStatus().getCode() == Status.Code.CANCELLED;
     }
 
     @Override
-    public void opened(long index) {
-        openedAt.set(index);
+    public void onOpened(long index) {
+        openedIndex.set(index);
         wake();
     }
 
     @Override
-    public void committed(long sequence) {
-        acknowledge.accumulateAndGet(sequence, Math::max);
+    public void onCommitted(long sequence) {
+        committedSequence.accumulateAndGet(sequence, Math::max);
         wake();
     }
 
     /** Sends a query to the agent. Thread-safe; the future may complete on any thread. */
-    CompletableFuture<AgentAnswer> ask(AgentQuestion question) {
-        CompletableFuture<AgentAnswer> answer = questions.add(question);
+    CompletableFuture<AgentAnswer> query(AgentQuestion query) {
+        CompletableFuture<AgentAnswer> response = queries.add(query);
         wake();
-        return answer;
+        return response;
     }
 
     /** Serves the agent until either side ends the session. */
     void run() {
         try {
             Hello hello = awaitHello();
-            if (!over()) {
+            if (!isEnded()) {
                 open(hello);
             }
-            if (!over()) {
+            if (!isEnded()) {
                 serve(hello.getNeighboursList());
             }
         } catch (InterruptedException e) {
@@ -207,24 +207,24 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             end(Status.INTERNAL.withDescription("the session failed").withCause(e));
             throw e;
         } finally {
-            questions.end();
-            sessions.gone(this);
-            stream.close(endingStatus());
+            queries.close();
+            sessions.remove(this);
+            stream.close(finalStatus());
         }
     }
 
-    private Status endingStatus() {
-        Status status = ending.get();
+    private Status finalStatus() {
+        Status status = endStatus.get();
         return status == null ? Status.OK : status;
     }
 
     private Hello awaitHello() throws InterruptedException {
         Optional<AgentMessage> first = stream.take();
-        while (first.isEmpty() && !over()) {
-            await();
+        while (first.isEmpty() && !isEnded()) {
+            awaitWakeup();
             first = stream.take();
         }
-        if (!over() && !first.map(AgentMessage::hasHello).orElse(false)) {
+        if (!isEnded() && !first.map(AgentMessage::hasHello).orElse(false)) {
             end(Status.INVALID_ARGUMENT.withDescription("the first message of an agent must be Hello"));
         }
         return first.map(AgentMessage::getHello).orElse(Hello.getDefaultInstance());
@@ -233,17 +233,17 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     /** Opens the session. The opening is committed and applied on this manager before the agent is welcomed. */
     private void open(Hello hello) throws InterruptedException {
         ClusterState state = applied.current();
-        Optional<Status> obstacle = SessionAdmission.obstacle(hello, caller, state, sessions.leadership());
-        if (obstacle.isPresent()) {
-            end(obstacle.get());
+        Optional<Status> rejection = SessionAdmission.check(hello, caller, state, sessions.leadership());
+        if (rejection.isPresent()) {
+            end(rejection.get());
             return;
         }
         nodeId = hello.getNodeId();
         if (!sessions.admit(this)) {
             return;
         }
-        trouble = shortened(hello.getTrouble());
-        reports.open(this, trouble, SessionOpened.newBuilder()
+        nodeProblem = truncate(hello.getTrouble());
+        reports.open(this, nodeProblem, SessionOpened.newBuilder()
                 .setNodeId(hello.getNodeId())
                 .setNodeName(hello.getNodeName())
                 .setSessionId(id)
@@ -252,14 +252,14 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                 .addAllNeighbours(hello.getNeighboursList())
                 .addAllVolumes(hello.getVolumesList())
                 .build());
-        while (openedAt.get() == 0 && !over()) {
-            await();
+        while (openedIndex.get() == 0 && !isEnded()) {
+            awaitWakeup();
         }
-        if (over()) {
+        if (isEnded()) {
             return;
         }
         try {
-            applied.awaitIndex(openedAt.get(), OWN_STATE);
+            applied.awaitIndex(openedIndex.get(), APPLY_TIMEOUT);
         } catch (TimeoutException e) {
             end(SessionRegistry.tryAnother("this manager lags behind the leader"));
         }
@@ -268,7 +268,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private void serve(List<Neighbour> neighbours) throws InterruptedException {
         ClusterState state = applied.current();
         NodeAssignments assignments = new NodeAssignments(nodeId);
-        heard();
+        onActivity();
         phase = Phase.SERVING;
         stream.send(ManagerMessage.newBuilder()
                 .setWelcome(Welcome.newBuilder()
@@ -277,15 +277,15 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                         .setHeartbeatPeriod(sessions.timing().heartbeatPeriod(state)))
                 .build());
         sendManagers(state);
-        sendStanding(state);
-        send(assignments.complete(state, PredecessorNodes.over(state, neighbours)));
-        compared(state);
-        while (!over()) {
+        sendMembership(state);
+        send(assignments.complete(state, PredecessorNodes.defunctNodes(state, neighbours)));
+        recordComparison(state);
+        while (!isEnded()) {
             boolean ready = stream.isReady();
             // Take the changes before reading the state, which must be at least as new as they are.
-            Scope scope = ready ? unseen.take() : new Scope.Nothing();
+            Scope scope = ready ? pendingChanges.take() : new Scope.Nothing();
             state = applied.current();
-            if (!isOurs(state)) {
+            if (!isCurrentSession(state)) {
                 end(SessionRegistry.tryAnother("the session was lost or a newer one took its place"));
                 return;
             }
@@ -294,13 +294,13 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             if (ready) {
                 sendAcknowledgement();
                 sendChanges(scope, state, assignments);
-                questions.next().ifPresent(this::send);
+                queries.pollUnsent().ifPresent(this::send);
                 sendRoutes(state);
             }
-            if (message.isPresent() && callsForComparison(message.get(), state)) {
-                anythingChanged();
+            if (message.isPresent() && needsFullComparison(message.get(), state)) {
+                onAnyChange();
             }
-            await();
+            awaitWakeup();
         }
     }
 
@@ -308,7 +308,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
      * Changes that did not wake this session are sent about once per heartbeat. In an idle cluster heartbeats trigger
      * no comparison.
      */
-    private boolean callsForComparison(AgentMessage message, ClusterState state) {
+    private boolean needsFullComparison(AgentMessage message, ClusterState state) {
         return state.index() != comparedIndex && (message.hasHeartbeat()
                 || sessions.nanoTime() - comparedNanos > Durations.toNanos(sessions.timing().heartbeatPeriod(state)));
     }
@@ -316,21 +316,21 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private void sendChanges(Scope scope, ClusterState state, NodeAssignments assignments) {
         if (scope instanceof Scope.Everything) {
             sendManagers(state);
-            sendStanding(state);
+            sendMembership(state);
             send(assignments.changes(state));
-            compared(state);
-        } else if (scope instanceof Scope.Tasks(ClusterState then, Set<String> ids) && then.index() > comparedIndex) {
-            send(assignments.changes(then, ids));
+            recordComparison(state);
+        } else if (scope instanceof Scope.Tasks(ClusterState changedState, Set<String> ids) && changedState.index() > comparedIndex) {
+            send(assignments.changes(changedState, ids));
         }
     }
 
-    private void compared(ClusterState state) {
+    private void recordComparison(ClusterState state) {
         comparedIndex = state.index();
         comparedNanos = sessions.nanoTime();
     }
 
-    private void send(AgentQuestion question) {
-        stream.send(ManagerMessage.newBuilder().setQuestion(question).build());
+    private void send(AgentQuestion query) {
+        stream.send(ManagerMessage.newBuilder().setQuestion(query).build());
         wake(); // More queries may be pending.
     }
 
@@ -338,12 +338,12 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         messages.forEach(part -> stream.send(ManagerMessage.newBuilder().setAssignments(part).build()));
     }
 
-    private void await() throws InterruptedException {
-        wakes.acquire();
-        wakes.drainPermits();
+    private void awaitWakeup() throws InterruptedException {
+        wakeups.acquire();
+        wakeups.drainPermits();
     }
 
-    private boolean isOurs(ClusterState state) {
+    private boolean isCurrentSession(ClusterState state) {
         return state.node(nodeId)
                 .map(Node::getSession)
                 .filter(session -> session.getId().equals(id) && session.getLostClockMillis() == 0)
@@ -355,9 +355,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         switch (message.getKindCase()) {
             case STATUSES -> receive(message.getStatuses());
             case HEARTBEAT -> receive(message.getHeartbeat());
-            case ANSWER -> questions.answered(message.getAnswer());
+            case ANSWER -> queries.onResponse(message.getAnswer());
             case ROUTES_TAKEN -> {
-                routesTaken = Math.min(message.getRoutesTaken().getIndex(), routesSent);
+                ackedRoutesIndex = Math.min(message.getRoutesTaken().getIndex(), sentRoutesIndex);
                 reportRoutes(applied.current());
             }
             case HELLO, KIND_NOT_SET ->
@@ -367,13 +367,13 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void receive(Heartbeat heartbeat) {
-        String now = shortened(heartbeat.getTrouble());
-        if (!now.equals(trouble)) {
-            trouble = now;
-            reports.complain(this, now);
+        String problem = truncate(heartbeat.getTrouble());
+        if (!problem.equals(nodeProblem)) {
+            nodeProblem = problem;
+            reports.reportProblem(this, problem);
         }
         containers.uncommitted(heartbeat, applied.current(), nodeId)
-                .ifPresent(found -> reports.observeContainers(this, found));
+                .ifPresent(uncommitted -> reports.observeContainers(this, uncommitted));
         if (heartbeat.getSpareImagesCount() > 0) {
             stream.send(ManagerMessage.newBuilder()
                     .setSpareImages(SpareImages.newBuilder()
@@ -390,49 +390,49 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         ClusterState state = applied.current();
         List<TaskObservation> known = report.getObservationsList()
                 .stream()
-                .filter(seen -> state.task(seen.getTaskId()).filter(task -> task.getNodeId().equals(nodeId))
+                .filter(observation -> state.task(observation.getTaskId()).filter(task -> task.getNodeId().equals(nodeId))
                         .isPresent())
-                .map(seen -> seen.toBuilder().setStatus(shortened(seen.getStatus())).build())
+                .map(observation -> observation.toBuilder().setStatus(truncate(observation.getStatus())).build())
                 .toList();
         reports.observe(this, report.getSequence(), known, report.getDeletedVolumesList());
     }
 
-    private static TaskStatus shortened(TaskStatus status) {
-        return status.toBuilder().setMessage(shortened(status.getMessage())).setError(shortened(status.getError()))
+    private static TaskStatus truncate(TaskStatus status) {
+        return status.toBuilder().setMessage(truncate(status.getMessage())).setError(truncate(status.getError()))
                 .build();
     }
 
-    private static String shortened(String text) {
-        return text.length() <= MAX_TEXT ? text : text.substring(0, text.offsetByCodePoints(0, MAX_TEXT / 2)) + '…';
+    private static String truncate(String text) {
+        return text.length() <= MAX_MESSAGE_LENGTH ? text : text.substring(0, text.offsetByCodePoints(0, MAX_MESSAGE_LENGTH / 2)) + '…';
     }
 
     private void sendAcknowledgement() {
-        long sequence = acknowledge.get();
-        if (sequence > acknowledged) {
-            acknowledged = sequence;
+        long sequence = committedSequence.get();
+        if (sequence > ackedSequence) {
+            ackedSequence = sequence;
             stream.send(ManagerMessage.newBuilder().setStatusAck(StatusAck.newBuilder().setSequence(sequence)).build());
         }
     }
 
-    private void sendStanding(ClusterState state) {
-        Optional<NodeStanding> standing = DesiredMembership.of(state, nodeId);
-        if (!standing.equals(standingSent)) {
-            standingSent = standing;
-            standing.ifPresent(
-                    wanted -> stream.send(ManagerMessage.newBuilder().setStanding(wanted).build()));
+    private void sendMembership(ClusterState state) {
+        Optional<NodeStanding> membership = DesiredMembership.of(state, nodeId);
+        if (!membership.equals(sentMembership)) {
+            sentMembership = membership;
+            membership.ifPresent(
+                    desired -> stream.send(ManagerMessage.newBuilder().setStanding(desired).build()));
         }
     }
 
     private void sendRoutes(ClusterState state) {
-        Optional<NodeDescription> agent = state.node(nodeId).filter(TaskStates::passesOn).map(Node::getDescription);
+        Optional<NodeDescription> agent = state.node(nodeId).filter(TaskStates::isProxying).map(Node::getDescription);
         if (agent.isEmpty()) {
             return;
         }
-        routes.since(edition, openedAt.get(), agent.get()).ifPresent(news -> {
-            edition = news.edition();
-            for (Routes part : news.messages()) {
-                routesSent = part.getIndex();
-                stream.send(ManagerMessage.newBuilder().setRoutes(CompatiblePorts.in(part, agent.get())).build());
+        routes.updateSince(routeVersion, openedIndex.get(), agent.get()).ifPresent(update -> {
+            routeVersion = update.version();
+            for (Routes part : update.messages()) {
+                sentRoutesIndex = part.getIndex();
+                stream.send(ManagerMessage.newBuilder().setRoutes(CompatiblePorts.filter(part, agent.get())).build());
             }
         });
     }
@@ -442,15 +442,15 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
      * Thread-safe.
      */
     void reportRoutes(ClusterState state) {
-        if (routesTaken > 0 && !HeldStops.in(state).isEmpty()) {
-            reports.takeRoutes(this, routesTaken);
+        if (ackedRoutesIndex > 0 && !HeldStops.awaitingRoutes(state).isEmpty()) {
+            reports.reportRouteAck(this, ackedRoutesIndex);
         }
     }
 
     private void sendManagers(ClusterState state) {
         List<String> managers = sessions.managers(state);
-        if (!managers.equals(managersSent)) {
-            managersSent = managers;
+        if (!managers.equals(sentManagers)) {
+            sentManagers = managers;
             stream.send(ManagerMessage.newBuilder()
                     .setManagers(ManagerList.newBuilder().addAllGrpcAddresses(managers))
                     .build());

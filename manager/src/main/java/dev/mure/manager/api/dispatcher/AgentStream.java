@@ -24,10 +24,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         void wake();
 
         /** Called when a message from the agent is ready to be taken. */
-        void heard();
+        void onActivity();
 
         /** Called when the stream ends on the agent's side. */
-        void ended(String why);
+        void onEnded(String reason);
     }
 
     private final ServerCallStreamObserver<ManagerMessage> out;
@@ -44,7 +44,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         this.listener = listener;
         out.disableAutoRequest();
         out.setOnReadyHandler(listener::wake);
-        out.setOnCancelHandler(() -> listener.ended("the agent broke off"));
+        out.setOnCancelHandler(() -> listener.onEnded("the agent broke off"));
         out.request(1);
     }
 
@@ -82,24 +82,24 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     @Override
     public void onNext(AgentMessage message) {
         received.set(message);
-        tell().heard();
+        requireListener().onActivity();
     }
 
     @Override
     public void onError(Throwable t) {
-        tell().ended("the stream broke: " + Status.fromThrowable(t).getCode());
+        requireListener().onEnded("the stream broke: " + Status.fromThrowable(t).getCode());
     }
 
     @Override
     public void onCompleted() {
-        tell().ended("the agent ended it");
+        requireListener().onEnded("the agent ended it");
     }
 
-    private Listener tell() {
-        Listener told = listener;
-        if (told == null) {
+    private Listener requireListener() {
+        Listener current = listener;
+        if (current == null) {
             throw new IllegalStateException("a message came before the stream was started");
         }
-        return told;
+        return current;
     }
 }

@@ -14,28 +14,28 @@ public final class DispatchService extends DispatchGrpc.DispatchImplBase {
 
     private final Dispatcher dispatcher;
 
-    private final AgentCalls streams;
+    private final StreamAcceptor streams;
 
     /** Accepts the calls with which agents serve a stream that a client requested. */
     @FunctionalInterface
-    public interface AgentCalls {
-        StreamObserver<AgentStreamMessage> arrived(StreamObserver<TaskInput> out);
+    public interface StreamAcceptor {
+        StreamObserver<AgentStreamMessage> accept(StreamObserver<TaskInput> out);
     }
 
-    DispatchService(Dispatcher dispatcher, AgentCalls streams) {
+    DispatchService(Dispatcher dispatcher, StreamAcceptor streams) {
         this.dispatcher = dispatcher;
         this.streams = streams;
     }
 
     @Override
     public StreamObserver<AgentStreamMessage> serveStream(StreamObserver<TaskInput> out) {
-        return streams.arrived(out);
+        return streams.accept(out);
     }
 
     @Override
     public StreamObserver<AgentMessage> connect(StreamObserver<ManagerMessage> out) {
         AgentStream stream = new AgentStream((ServerCallStreamObserver<ManagerMessage>) out);
-        dispatcher.connected(stream, Caller.current());
+        dispatcher.onConnected(stream, Caller.current());
         return stream;
     }
 }

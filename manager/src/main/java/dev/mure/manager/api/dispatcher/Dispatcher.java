@@ -41,8 +41,8 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     private final IdSource ids;
     private final ReportQueue reports;
     private final SessionRegistry sessions;
-    private final AppliedState.Changes changes;
-    private final AppliedState.Changes routeChanges;
+    private final AppliedState.ChangeSubscription changes;
+    private final AppliedState.ChangeSubscription routeChanges;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     /**
@@ -65,18 +65,18 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     /** Starts the threads that follow the state and the clock. */
     public void start() {
         startWithoutClock();
-        Thread.ofVirtual().name("dispatcher-clock").start(this::watchTime);
+        Thread.ofVirtual().name("dispatcher-clock").start(this::runClock);
     }
 
     /** For tests, which call {@link #tick} themselves. */
     void startWithoutClock() {
         Thread.ofVirtual().name("dispatcher-reports").start(reports::run);
-        Thread.ofVirtual().name("dispatcher-state").start(this::follow);
+        Thread.ofVirtual().name("dispatcher-state").start(this::followState);
         Thread.ofVirtual().name("dispatcher-routes").start(this::followRoutes);
     }
 
     /** Returns the service to register with the gRPC server. */
-    public DispatchService service(DispatchService.AgentCalls streams) {
+    public DispatchService service(DispatchService.StreamAcceptor streams) {
         return new DispatchService(this, streams);
     }
 
@@ -96,32 +96,32 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     }
 
     /** Returns the number of sessions with observations that are waiting to be reported. */
-    public int reportsWaiting() {
-        return reports.waiting();
+    public int pendingReportCount() {
+        return reports.pendingCount();
     }
 
     /** Returns the highest sequence number among the pending agent reports. */
-    long newestWaiting() {
-        return reports.newestWaiting();
+    long maxPendingSequence() {
+        return reports.maxPendingSequence();
     }
 
     /** Returns the time of the last message from any agent. */
-    long lastHeardNanos() {
-        return sessions.lastHeardNanos();
+    long lastActivityNanos() {
+        return sessions.lastActivityNanos();
     }
 
     /** Queries an agent whose session this manager holds. */
     @Override
-    public AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+    public AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout)
             throws StatusException, InterruptedException {
-        AgentSession session = sessions.of(nodeId)
+        AgentSession session = sessions.find(nodeId)
                 .orElseThrow(() -> Status.UNAVAILABLE
                         .withDescription("this manager holds no session of node " + nodeId)
                         .asException());
-        CompletableFuture<AgentAnswer> answer = session.ask(
-                question.toBuilder().setPatience(Durations.fromMillis(timeout.toMillis())).build());
+        CompletableFuture<AgentAnswer> response = session.query(
+                query.toBuilder().setPatience(Durations.fromMillis(timeout.toMillis())).build());
         try {
-            return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             throw Status.fromThrowable(e).asException();
         } catch (TimeoutException e) {
@@ -129,11 +129,11 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
                     .withDescription("node " + nodeId + " has not answered within " + timeout.toMillis() + " ms")
                     .asException();
         } finally {
-            answer.cancel(false);
+            response.cancel(false);
         }
     }
 
-    void connected(AgentStream stream, Caller caller) {
+    void onConnected(AgentStream stream, Caller caller) {
         AgentSession session = new AgentSession(ids.next(), caller, stream, applied, sessions, reports,
                 sessions.routes());
         stream.start(session);
@@ -146,10 +146,10 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         sessions.tick();
     }
 
-    private void follow() {
+    private void followState() {
         try {
             while (stopped.getCount() > 0) {
-                changes.next().ifPresent(change -> sessions.changed(change.state(), change.delta()));
+                changes.next().ifPresent(change -> sessions.onStateChanged(change.state(), change.delta()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -158,9 +158,9 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     private void followRoutes() {
         try {
-            int told = sessions.routesChanged(applied.current(), StateDelta.RESTORED);
-            while (!stopped.await(told * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
-                told = routeChanges.next().map(change -> sessions.routesChanged(change.state(), change.delta()))
+            int notified = sessions.updateRoutes(applied.current(), StateDelta.RESTORED);
+            while (!stopped.await(notified * ROUTES_PAUSE_PER_SESSION.toNanos(), TimeUnit.NANOSECONDS)) {
+                notified = routeChanges.next().map(change -> sessions.updateRoutes(change.state(), change.delta()))
                         .orElse(0);
             }
         } catch (InterruptedException e) {
@@ -168,7 +168,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         }
     }
 
-    private void watchTime() {
+    private void runClock() {
         try {
             while (!stopped.await(TICK.toNanos(), TimeUnit.NANOSECONDS)) {
                 tick();

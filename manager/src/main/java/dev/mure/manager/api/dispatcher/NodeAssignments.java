@@ -41,9 +41,9 @@ final class NodeAssignments {
     private final String nodeId;
     private final Map<String, Assignment> sent = new HashMap<>();
     private NodeFiles files = new NodeFiles();
-    private Set<String> volumesSent = Set.of();
+    private Set<String> sentVolumes = Set.of();
     /** The state in which volume deletions were last checked. */
-    private ClusterState volumesSeen = ClusterState.empty();
+    private ClusterState volumesCheckedState = ClusterState.empty();
 
     NodeAssignments(String nodeId) {
         this.nodeId = nodeId;
@@ -58,19 +58,19 @@ final class NodeAssignments {
     List<Assignments> complete(ClusterState state, List<String> formerNodes) {
         sent.clear();
         files = new NodeFiles();
-        volumesSent = Set.of();
-        volumesSeen = ClusterState.empty();
+        sentVolumes = Set.of();
+        volumesCheckedState = ClusterState.empty();
         List<Task> tasks = tasks(state);
-        List<Assignment> all = new ArrayList<>();
+        List<Assignment> assignments = new ArrayList<>();
         for (Task task : tasks) {
             Assignment assignment = assignment(state, task);
             sent.put(task.getId(), comparable(assignment));
-            all.add(assignment);
+            assignments.add(assignment);
         }
-        List<List<Assignment>> parts = MessageChunks.of(all, Integer.MAX_VALUE);
-        List<Assignments.Builder> messages = new ArrayList<>(files(state, tasks));
-        for (List<Assignment> part : parts) {
-            messages.add(headed(state).addAllChanged(part));
+        List<List<Assignment>> chunks = MessageChunks.of(assignments, Integer.MAX_VALUE);
+        List<Assignments.Builder> messages = new ArrayList<>(fileMessages(state, tasks));
+        for (List<Assignment> chunk : chunks) {
+            messages.add(newMessage(state).addAllChanged(chunk));
         }
         messages.forEach(message -> message.setMore(true));
         messages.getFirst().setComplete(true).addAllFormerNodeIds(formerNodes);
@@ -82,25 +82,25 @@ final class NodeAssignments {
      * Returns the messages with secrets and configs. They precede the assignments, because a task may start as soon as
      * its assignment arrives.
      */
-    private List<Assignments.Builder> files(ClusterState state, List<Task> tasks) {
+    private List<Assignments.Builder> fileMessages(ClusterState state, List<Task> tasks) {
         List<FileContent> changes = files.changes(state, tasks);
         return changes.isEmpty()
                 ? List.of()
-                : MessageChunks.of(changes, Integer.MAX_VALUE).stream().map(part -> headed(state).addAllFiles(part)).toList();
+                : MessageChunks.of(changes, Integer.MAX_VALUE).stream().map(chunk -> newMessage(state).addAllFiles(chunk)).toList();
     }
 
     /** Returns the differences from the assignments already sent; empty if there are none. */
     List<Assignments> changes(ClusterState state) {
         List<Task> tasks = tasks(state);
-        return changes(state, tasks, sent.keySet(), files(state, tasks));
+        return changes(state, tasks, sent.keySet(), fileMessages(state, tasks));
     }
 
     /** Returns the differences, given that only these tasks have changed since the last call. */
     List<Assignments> changes(ClusterState state, Set<String> taskIds) {
-        List<Task> tasks = toTell(state, taskIds.stream().flatMap(id -> state.task(id).stream()));
+        List<Task> tasks = assignable(state, taskIds.stream().flatMap(id -> state.task(id).stream()));
         // The files that a node needs depend on all of its tasks.
         boolean withFiles = !files.isEmpty() || tasks.stream().anyMatch(task -> NodeFiles.hasAny(state, task));
-        return changes(state, tasks, taskIds, withFiles ? files(state, tasks(state)) : List.of());
+        return changes(state, tasks, taskIds, withFiles ? fileMessages(state, tasks(state)) : List.of());
     }
 
     /**
@@ -114,25 +114,25 @@ final class NodeAssignments {
             gone.remove(task.getId());
             Assignment assignment = assignment(state, task);
             Assignment comparable = comparable(assignment);
-            if (!isKnown(comparable, sent.put(task.getId(), comparable))) {
+            if (!isUpToDate(comparable, sent.put(task.getId(), comparable))) {
                 changed.add(assignment);
             }
         }
-        List<String> forgotten =
+        List<String> deleted =
                 gone.stream().filter(id -> sent.containsKey(id) && state.task(id).isEmpty()).sorted().toList();
         gone.forEach(sent::remove);
         List<Assignments> messages = new ArrayList<>(fileMessages.stream().map(Assignments.Builder::build).toList());
         List<String> volumes = volumesToDelete(state);
-        if (changed.isEmpty() && forgotten.isEmpty() && volumes.isEmpty()) {
+        if (changed.isEmpty() && deleted.isEmpty() && volumes.isEmpty()) {
             return messages;
         }
-        List<String> first = forgotten;
-        for (List<Assignment> part : MessageChunks.of(changed, Integer.MAX_VALUE)) {
-            messages.add(headed(state).addAllChanged(part)
-                    .addAllForgottenTaskIds(first)
+        List<String> deletedIds = deleted;
+        for (List<Assignment> chunk : MessageChunks.of(changed, Integer.MAX_VALUE)) {
+            messages.add(newMessage(state).addAllChanged(chunk)
+                    .addAllForgottenTaskIds(deletedIds)
                     .addAllVolumesToDelete(volumes)
                     .build());
-            first = List.of();
+            deletedIds = List.of();
             volumes = List.of();
         }
         return messages;
@@ -140,30 +140,30 @@ final class NodeAssignments {
 
     /** Returns the volume deletions that have not been sent to the agent yet. */
     private List<String> volumesToDelete(ClusterState state) {
-        if (state.hasObjectsOf(volumesSeen)) {
+        if (state.hasSameObjects(volumesCheckedState)) {
             return List.of();
         }
-        Set<String> before = volumesSent;
-        volumesSeen = state;
-        volumesSent = VolumeDeletions.on(state, nodeId);
-        return volumesSent.stream().filter(name -> !before.contains(name)).toList();
+        Set<String> previous = sentVolumes;
+        volumesCheckedState = state;
+        sentVolumes = VolumeDeletions.pendingOn(state, nodeId);
+        return sentVolumes.stream().filter(name -> !previous.contains(name)).toList();
     }
 
     private List<Task> tasks(ClusterState state) {
-        return toTell(state, state.tasksOnNode(nodeId).stream());
+        return assignable(state, state.tasksOnNode(nodeId).stream());
     }
 
     /**
      * Sorts the node's tasks oldest first, because a task may have to wait for an older task to exit, which the agent
      * must already have received. Omits tasks whose spec the agent cannot honour; they are about to be moved.
      */
-    private List<Task> toTell(ClusterState state, Stream<Task> tasks) {
-        return tasks.filter(task -> task.getNodeId().equals(nodeId) && !AgentCompatibility.lacking(state, task))
+    private List<Task> assignable(ClusterState state, Stream<Task> tasks) {
+        return tasks.filter(task -> task.getNodeId().equals(nodeId) && !AgentCompatibility.isUnsupported(state, task))
                 .sorted(OLDEST_FIRST)
                 .toList();
     }
 
-    private static Assignments.Builder headed(ClusterState state) {
+    private static Assignments.Builder newMessage(ClusterState state) {
         return Assignments.newBuilder()
                 .setClusterEpoch(state.cluster().map(Cluster::getEpoch).orElse(0L))
                 .setAppliedIndex(state.index());
@@ -178,7 +178,7 @@ final class NodeAssignments {
                 .setServiceId(task.getServiceId())
                 .setRevision(task.getRevision())
                 .setSlot(task.getSlot())
-                .setDesired(HeldStops.order(state, task))
+                .setDesired(HeldStops.effectiveDesiredState(state, task))
                 .setShutdownDelayed(HeldStops.isDelayed(state, task))
                 .addAllAddresses(task.getAddressesList())
                 .setObserved(task.getStatus().getState())
@@ -196,7 +196,7 @@ final class NodeAssignments {
             state.service(task.getServiceId()).map(Service::getLabelsList).ifPresent(assignment::addAllServiceLabels);
             assignment.setNodeHostname(ExpandedSpec.nodeHostname(state, task));
         }
-        if (TaskStates.wanted(task) && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
+        if (TaskStates.isDesired(task) && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
             ServiceLogins.find(state, task.getServiceId(), assignment.getSpec().getContainer().getImage())
                     .ifPresent(assignment::setRegistryLogin);
         }
@@ -216,9 +216,9 @@ final class NodeAssignments {
      * True if the agent needs no update. A newer registry login is an update for a task that still has to be prepared;
      * a prepared task needs no login, so dropping the login is not.
      */
-    private static boolean isKnown(Assignment comparable, @Nullable Assignment before) {
-        return comparable.equals(before) || (before != null && !comparable.hasRegistryLogin()
-                && comparable.equals(before.toBuilder().clearRegistryLogin().build()));
+    private static boolean isUpToDate(Assignment comparable, @Nullable Assignment previous) {
+        return comparable.equals(previous) || (previous != null && !comparable.hasRegistryLogin()
+                && comparable.equals(previous.toBuilder().clearRegistryLogin().build()));
     }
 
     /**
@@ -231,7 +231,7 @@ final class NodeAssignments {
                 .clearImageDigest()
                 .clearContainer()
                 .clearServiceLabels();
-        return TaskStates.ended(assignment.getObserved())
+        return TaskStates.isTerminal(assignment.getObserved())
                 ? comparable.setObserved(TaskState.TASK_STATE_COMPLETE).build()
                 : comparable.clearObserved().build();
     }

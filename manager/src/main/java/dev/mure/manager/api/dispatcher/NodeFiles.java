@@ -28,7 +28,7 @@ final class NodeFiles {
     List<FileContent> changes(ClusterState state, Collection<Task> tasks) {
         TreeMap<String, ByteString> needed = new TreeMap<>();
         for (Task task : tasks) {
-            if (TaskStates.wanted(task) && !TaskStates.ended(task)) {
+            if (TaskStates.isDesired(task) && !TaskStates.isTerminal(task)) {
                 references(state, task)
                         .forEach(reference -> reference.in(state)
                                 .ifPresent(file -> needed.put(file.getId(), dataOf(file))));

@@ -11,7 +11,7 @@ import java.util.Set;
  */
 final class PendingChanges {
     /** Bounds the backlog for an agent that does not read. */
-    private static final int MOST_TASKS = 1_000;
+    private static final int MAX_TASKS = 1_000;
 
     /** The extent of the comparison that the session has to make. */
     sealed interface Scope {
@@ -23,25 +23,25 @@ final class PendingChanges {
         record Everything() implements Scope {}
     }
 
-    private Scope unseen = new Scope.Nothing();
+    private Scope pending = new Scope.Nothing();
 
-    synchronized void everything() {
-        unseen = new Scope.Everything();
+    synchronized void markAll() {
+        pending = new Scope.Everything();
     }
 
     /** Records changed tasks. If the same state change affects more than tasks, call {@link #markAll} first. */
-    synchronized void tasks(ClusterState state, Collection<String> changed) {
-        if (unseen instanceof Scope.Everything) {
+    synchronized void markTasks(ClusterState state, Collection<String> changed) {
+        if (pending instanceof Scope.Everything) {
             return;
         }
-        Set<String> ids = unseen instanceof Scope.Tasks known ? known.ids() : new HashSet<>();
+        Set<String> ids = pending instanceof Scope.Tasks previous ? previous.ids() : new HashSet<>();
         ids.addAll(changed);
-        unseen = ids.size() > MOST_TASKS ? new Scope.Everything() : new Scope.Tasks(state, ids);
+        pending = ids.size() > MAX_TASKS ? new Scope.Everything() : new Scope.Tasks(state, ids);
     }
 
     synchronized Scope take() {
-        Scope taken = unseen;
-        unseen = new Scope.Nothing();
+        Scope taken = pending;
+        pending = new Scope.Nothing();
         return taken;
     }
 }

@@ -15,52 +15,52 @@ import java.util.concurrent.CompletableFuture;
 final class PendingQueries {
 
     private final Queue<AgentQuestion> unsent = new ArrayDeque<>();
-    private final Map<Long, CompletableFuture<AgentAnswer>> open = new HashMap<>();
-    private long last;
-    private boolean over;
+    private final Map<Long, CompletableFuture<AgentAnswer>> pending = new HashMap<>();
+    private long lastId;
+    private boolean closed;
 
     /** Queues a query. The returned future fails when the session ends. */
-    synchronized CompletableFuture<AgentAnswer> add(AgentQuestion question) {
-        CompletableFuture<AgentAnswer> answer = new CompletableFuture<>();
-        if (over) {
-            answer.completeExceptionally(sessionEnded());
-            return answer;
+    synchronized CompletableFuture<AgentAnswer> add(AgentQuestion query) {
+        CompletableFuture<AgentAnswer> response = new CompletableFuture<>();
+        if (closed) {
+            response.completeExceptionally(sessionEnded());
+            return response;
         }
-        long id = ++last;
-        open.put(id, answer);
-        unsent.add(question.toBuilder().setId(id).build());
+        long id = ++lastId;
+        pending.put(id, response);
+        unsent.add(query.toBuilder().setId(id).build());
         // Also runs when the caller cancels.
-        var _ = answer.whenComplete((_, _) -> forget(id));
-        return answer;
+        var _ = response.whenComplete((_, _) -> remove(id));
+        return response;
     }
 
-    private synchronized void forget(long id) {
-        open.remove(id);
-        unsent.removeIf(question -> question.getId() == id);
+    private synchronized void remove(long id) {
+        pending.remove(id);
+        unsent.removeIf(query -> query.getId() == id);
     }
 
     /** Removes and returns the next query to send. */
-    synchronized Optional<AgentQuestion> next() {
+    synchronized Optional<AgentQuestion> pollUnsent() {
         return Optional.ofNullable(unsent.poll());
     }
 
     /** Completes the matching query. A response that no caller is waiting for is ignored. */
-    void answered(AgentAnswer answer) {
-        find(answer.getId()).ifPresent(waiting -> waiting.complete(answer));
+    void onResponse(AgentAnswer response) {
+        find(response.getId()).ifPresent(future -> future.complete(response));
     }
 
     private synchronized Optional<CompletableFuture<AgentAnswer>> find(long id) {
-        return Optional.ofNullable(open.get(id));
+        return Optional.ofNullable(pending.get(id));
     }
 
     /** Fails all pending and future queries. */
-    void end() {
-        all().forEach(waiting -> waiting.completeExceptionally(sessionEnded()));
+    void close() {
+        markClosed().forEach(future -> future.completeExceptionally(sessionEnded()));
     }
 
-    private synchronized Iterable<CompletableFuture<AgentAnswer>> all() {
-        over = true;
-        return List.copyOf(open.values());
+    private synchronized Iterable<CompletableFuture<AgentAnswer>> markClosed() {
+        closed = true;
+        return List.copyOf(pending.values());
     }
 
     private static Exception sessionEnded() {

@@ -39,41 +39,41 @@ final class ReportQueue {
 
         String nodeId();
 
-        boolean over();
+        boolean isEnded();
 
         /** Called when the session's opening has been committed at the given state index. */
-        void opened(long index);
+        void onOpened(long index);
 
         /** Called when the agent's reports up to the given sequence number have been committed. */
-        void committed(long sequence);
+        void onCommitted(long sequence);
     }
 
     private static final Logger log = LoggerFactory.getLogger(ReportQueue.class);
     private static final Duration SEND_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(100);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(1);
     /** A report becomes one transaction, which must stay below 1 MiB. */
     private static final int MAX_BYTES = 512 << 10;
 
     /** The uncommitted observations of one session's agent. */
-    private static final class Observed {
-        private final Map<String, TaskObservation> waiting = new LinkedHashMap<>();
+    private static final class PendingObservations {
+        private final Map<String, TaskObservation> tasks = new LinkedHashMap<>();
         private final Map<String, VolumeDeletion> volumes = new LinkedHashMap<>();
         private long sequence;
         /** The node's problem, if it has changed. */
-        private Optional<String> trouble = Optional.empty();
+        private Optional<String> problem = Optional.empty();
         /**
          * State index of the routes that the agent has acknowledged, if the leader is waiting for that; otherwise 0.
          */
-        private long routesTaken;
+        private long ackedRoutesIndex;
         /** Not requeued after a failure: the session reports the containers again until the state has them. */
         private Optional<AttachedContainers> containers = Optional.empty();
     }
 
-    private record Sent(Reporter reporter, List<TaskObservation> observations, List<VolumeDeletion> volumes,
-            long sequence, Optional<String> trouble, long routesTaken) {}
+    private record SentObservations(Reporter reporter, List<TaskObservation> observations, List<VolumeDeletion> volumes,
+            long sequence, Optional<String> problem, long ackedRoutesIndex) {}
 
-    private record Batch(ReportRequest request, Map<Reporter, SessionOpened> opened, List<Sent> sent,
+    private record Batch(ReportRequest request, Map<Reporter, SessionOpened> opened, List<SentObservations> sent,
             List<SessionLost> lost) {}
 
     private final String managerId;
@@ -82,11 +82,11 @@ final class ReportQueue {
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private final Map<Reporter, SessionOpened> opened = new LinkedHashMap<>();
-    private final Map<Reporter, Observed> observed = new LinkedHashMap<>();
+    private final Map<Reporter, PendingObservations> observed = new LinkedHashMap<>();
     private final Map<String, SessionLost> lost = new LinkedHashMap<>();
-    private Duration pause = Duration.ZERO;
-    private long pausedNanos;
-    private boolean paused;
+    private Duration retryDelay = Duration.ZERO;
+    private long backoffStartNanos;
+    private boolean backingOff;
     private volatile boolean closed;
 
     ReportQueue(String managerId, AgentReporter reports, LongSupplier nanoTime) {
@@ -100,11 +100,11 @@ final class ReportQueue {
      *
      * @param problem the node's problem at the time of opening; empty if there is none
      */
-    void open(Reporter reporter, String trouble, SessionOpened opening) {
-        change(() -> {
+    void open(Reporter reporter, String problem, SessionOpened opening) {
+        update(() -> {
             opened.put(reporter, opening);
-            if (!trouble.isEmpty()) {
-                observed.computeIfAbsent(reporter, none -> new Observed()).trouble = Optional.of(trouble);
+            if (!problem.isEmpty()) {
+                observed.computeIfAbsent(reporter, key -> new PendingObservations()).problem = Optional.of(problem);
             }
         });
     }
@@ -116,11 +116,11 @@ final class ReportQueue {
      */
     void observe(Reporter reporter, long sequence, List<TaskObservation> observations,
             List<VolumeDeletion> volumes) {
-        change(() -> {
-            Observed session = observed.computeIfAbsent(reporter, none -> new Observed());
+        update(() -> {
+            PendingObservations session = observed.computeIfAbsent(reporter, key -> new PendingObservations());
             session.sequence = Math.max(session.sequence, sequence);
-            observations.forEach(seen -> session.waiting.put(seen.getTaskId(), seen));
-            volumes.forEach(seen -> session.volumes.put(seen.getName(), seen));
+            observations.forEach(observation -> session.tasks.put(observation.getTaskId(), observation));
+            volumes.forEach(observation -> session.volumes.put(observation.getName(), observation));
         });
     }
 
@@ -129,25 +129,25 @@ final class ReportQueue {
      *
      * @param problem empty if the problem is resolved
      */
-    void complain(Reporter reporter, String trouble) {
-        change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).trouble = Optional.of(trouble));
+    void reportProblem(Reporter reporter, String problem) {
+        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).problem = Optional.of(problem));
     }
 
     void observeContainers(Reporter reporter, AttachedContainers containers) {
-        change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).containers = Optional.of(containers));
+        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).containers = Optional.of(containers));
     }
 
     /** Queues the agent's acknowledgement of the routes at the given state index. */
-    void takeRoutes(Reporter reporter, long index) {
-        change(() -> observed.computeIfAbsent(reporter, none -> new Observed()).routesTaken = index);
+    void reportRouteAck(Reporter reporter, long index) {
+        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).ackedRoutesIndex = index);
     }
 
     /** Queues the loss of a session. A later loss for the same node replaces it. */
-    void lose(SessionLost loss) {
-        change(() -> lost.put(loss.getNodeId(), loss));
+    void reportLoss(SessionLost loss) {
+        update(() -> lost.put(loss.getNodeId(), loss));
     }
 
-    int waiting() {
+    int pendingCount() {
         lock.lock();
         try {
             return observed.size();
@@ -156,7 +156,7 @@ final class ReportQueue {
         }
     }
 
-    long newestWaiting() {
+    long maxPendingSequence() {
         lock.lock();
         try {
             return observed.values().stream().mapToLong(session -> session.sequence).max().orElse(0);
@@ -166,12 +166,12 @@ final class ReportQueue {
     }
 
     /** Ends the backoff if it has elapsed, or unconditionally if {@code force} is set. */
-    void tick(boolean now) {
+    void tick(boolean force) {
         lock.lock();
         try {
             // Signal only when the backoff ends, to avoid ten useless wake-ups per second.
-            if (paused && (now || nanoTime.getAsLong() - pausedNanos >= pause.toNanos())) {
-                paused = false;
+            if (backingOff && (force || nanoTime.getAsLong() - backoffStartNanos >= retryDelay.toNanos())) {
+                backingOff = false;
                 changed.signalAll();
             }
         } finally {
@@ -180,13 +180,13 @@ final class ReportQueue {
     }
 
     void close() {
-        change(() -> closed = true);
+        update(() -> closed = true);
     }
 
-    private void change(Runnable change) {
+    private void update(Runnable action) {
         lock.lock();
         try {
-            change.run();
+            action.run();
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -208,104 +208,104 @@ final class ReportQueue {
         try {
             if (batch.request.getOpenedCount() + batch.request.getLostCount() + batch.request.getObservedCount() > 0) {
                 long index = reports.report(batch.request, SEND_TIMEOUT).getIndex();
-                batch.opened.keySet().forEach(reporter -> reporter.opened(index));
+                batch.opened.keySet().forEach(reporter -> reporter.onOpened(index));
             }
-            succeeded(batch).forEach(done -> done.reporter.committed(done.sequence));
+            onSuccess(batch).forEach(done -> done.reporter.onCommitted(done.sequence));
         } catch (StatusException e) {
             log.info("A report to the leader was not committed and is sent again: {}", e.getMessage());
-            failed(batch);
+            onFailure(batch);
         } catch (RuntimeException e) {
             log.error("A report to the leader failed and is sent again", e);
-            failed(batch);
+            onFailure(batch);
         }
     }
 
     private Batch take() throws InterruptedException {
         lock.lock();
         try {
-            dropFinished();
-            while (!closed && (paused || (opened.isEmpty() && observed.isEmpty() && lost.isEmpty()))) {
+            dropEndedSessions();
+            while (!closed && (backingOff || (opened.isEmpty() && observed.isEmpty() && lost.isEmpty()))) {
                 changed.await();
-                dropFinished();
+                dropEndedSessions();
             }
-            return batch();
+            return buildBatch();
         } finally {
             lock.unlock();
         }
     }
 
-    private void dropFinished() {
-        opened.keySet().removeIf(Reporter::over);
-        observed.keySet().removeIf(Reporter::over);
+    private void dropEndedSessions() {
+        opened.keySet().removeIf(Reporter::isEnded);
+        observed.keySet().removeIf(Reporter::isEnded);
     }
 
-    private Batch batch() {
+    private Batch buildBatch() {
         ReportRequest.Builder request = ReportRequest.newBuilder().setManagerId(managerId);
         int bytes = 0;
-        Map<Reporter, SessionOpened> openedNow = new LinkedHashMap<>();
-        for (Iterator<Map.Entry<Reporter, SessionOpened>> all = opened.entrySet().iterator(); all.hasNext()
+        Map<Reporter, SessionOpened> batchOpenings = new LinkedHashMap<>();
+        for (Iterator<Map.Entry<Reporter, SessionOpened>> iterator = opened.entrySet().iterator(); iterator.hasNext()
                 && bytes < MAX_BYTES;) {
-            Map.Entry<Reporter, SessionOpened> next = all.next();
+            Map.Entry<Reporter, SessionOpened> next = iterator.next();
             bytes += next.getValue().getSerializedSize();
-            if (bytes < MAX_BYTES || openedNow.isEmpty()) {
-                openedNow.put(next.getKey(), next.getValue());
+            if (bytes < MAX_BYTES || batchOpenings.isEmpty()) {
+                batchOpenings.put(next.getKey(), next.getValue());
                 request.addOpened(next.getValue());
-                all.remove();
+                iterator.remove();
             }
         }
-        List<Sent> sent = new ArrayList<>();
-        for (Iterator<Map.Entry<Reporter, Observed>> all = observed.entrySet().iterator(); all.hasNext()
+        List<SentObservations> sent = new ArrayList<>();
+        for (Iterator<Map.Entry<Reporter, PendingObservations>> iterator = observed.entrySet().iterator(); iterator.hasNext()
                 && bytes < MAX_BYTES;) {
-            Map.Entry<Reporter, Observed> session = all.next();
-            List<TaskObservation> taken = new ArrayList<>();
-            Iterator<TaskObservation> waiting = session.getValue().waiting.values().iterator();
-            while (waiting.hasNext() && bytes < MAX_BYTES) {
-                TaskObservation next = waiting.next();
-                taken.add(next);
+            Map.Entry<Reporter, PendingObservations> session = iterator.next();
+            List<TaskObservation> observations = new ArrayList<>();
+            Iterator<TaskObservation> tasks = session.getValue().tasks.values().iterator();
+            while (tasks.hasNext() && bytes < MAX_BYTES) {
+                TaskObservation next = tasks.next();
+                observations.add(next);
                 bytes += next.getSerializedSize() + 64;
-                waiting.remove();
+                tasks.remove();
             }
-            Optional<String> trouble = session.getValue().trouble;
-            session.getValue().trouble = Optional.empty();
+            Optional<String> problem = session.getValue().problem;
+            session.getValue().problem = Optional.empty();
             List<VolumeDeletion> volumes = List.copyOf(session.getValue().volumes.values());
             session.getValue().volumes.clear();
-            long routes = session.getValue().routesTaken;
-            session.getValue().routesTaken = 0;
+            long routesIndex = session.getValue().ackedRoutesIndex;
+            session.getValue().ackedRoutesIndex = 0;
             Optional<AttachedContainers> containers = session.getValue().containers;
             session.getValue().containers = Optional.empty();
             bytes += containers.map(AttachedContainers::getSerializedSize).orElse(0);
-            sent.add(new Sent(session.getKey(), taken, volumes, session.getValue().sequence, trouble, routes));
-            if (!taken.isEmpty() || !volumes.isEmpty() || trouble.isPresent() || routes > 0 || containers.isPresent()) {
-                NodeObservations.Builder seen = NodeObservations.newBuilder()
+            sent.add(new SentObservations(session.getKey(), observations, volumes, session.getValue().sequence, problem, routesIndex));
+            if (!observations.isEmpty() || !volumes.isEmpty() || problem.isPresent() || routesIndex > 0 || containers.isPresent()) {
+                NodeObservations.Builder observation = NodeObservations.newBuilder()
                         .setNodeId(session.getKey().nodeId())
                         .setSessionId(session.getKey().id())
-                        .addAllObservations(taken)
+                        .addAllObservations(observations)
                         .addAllDeletedVolumes(volumes);
-                trouble.ifPresent(seen::setTrouble);
-                containers.ifPresent(seen::setContainers);
-                if (routes > 0) {
-                    seen.setRoutesTaken(routes);
+                problem.ifPresent(observation::setTrouble);
+                containers.ifPresent(observation::setContainers);
+                if (routesIndex > 0) {
+                    observation.setRoutesTaken(routesIndex);
                 }
-                request.addObserved(seen);
+                request.addObserved(observation);
             }
-            if (session.getValue().waiting.isEmpty()) {
-                all.remove();
+            if (session.getValue().tasks.isEmpty()) {
+                iterator.remove();
             }
         }
         List<SessionLost> losses = List.copyOf(lost.values());
         lost.clear();
-        return new Batch(request.addAllLost(losses).build(), openedNow, sent, losses);
+        return new Batch(request.addAllLost(losses).build(), batchOpenings, sent, losses);
     }
 
     /**
      * Resets the backoff and returns the entries that can be acknowledged, because nothing older is pending for their
      * sessions.
      */
-    private List<Sent> succeeded(Batch batch) {
+    private List<SentObservations> onSuccess(Batch batch) {
         lock.lock();
         try {
-            pause = Duration.ZERO;
-            return batch.sent.stream().filter(sent -> !leftOver(sent)).toList();
+            retryDelay = Duration.ZERO;
+            return batch.sent.stream().filter(sent -> !hasRemainder(sent)).toList();
         } finally {
             lock.unlock();
         }
@@ -314,27 +314,27 @@ final class ReportQueue {
     /**
      * True if part of the same agent report did not fit into the batch; the report is acknowledged with that remainder.
      */
-    private boolean leftOver(Sent sent) {
-        Observed rest = observed.get(sent.reporter);
-        return rest != null && rest.sequence == sent.sequence;
+    private boolean hasRemainder(SentObservations sent) {
+        PendingObservations remainder = observed.get(sent.reporter);
+        return remainder != null && remainder.sequence == sent.sequence;
     }
 
-    private void failed(Batch batch) {
-        change(() -> {
+    private void onFailure(Batch batch) {
+        update(() -> {
             batch.opened.forEach(opened::putIfAbsent);
-            for (Sent sent : batch.sent) {
-                Observed session = observed.computeIfAbsent(sent.reporter, none -> new Observed());
+            for (SentObservations sent : batch.sent) {
+                PendingObservations session = observed.computeIfAbsent(sent.reporter, key -> new PendingObservations());
                 session.sequence = Math.max(session.sequence, sent.sequence);
-                sent.observations.forEach(seen -> session.waiting.putIfAbsent(seen.getTaskId(), seen));
-                sent.volumes.forEach(seen -> session.volumes.putIfAbsent(seen.getName(), seen));
-                session.trouble = session.trouble.or(() -> sent.trouble);
-                session.routesTaken = Math.max(session.routesTaken, sent.routesTaken);
+                sent.observations.forEach(observation -> session.tasks.putIfAbsent(observation.getTaskId(), observation));
+                sent.volumes.forEach(observation -> session.volumes.putIfAbsent(observation.getName(), observation));
+                session.problem = session.problem.or(() -> sent.problem);
+                session.ackedRoutesIndex = Math.max(session.ackedRoutesIndex, sent.ackedRoutesIndex);
             }
             batch.lost.forEach(loss -> lost.putIfAbsent(loss.getNodeId(), loss));
-            long longer = Math.max(FIRST_PAUSE.toNanos(), Math.min(LONGEST_PAUSE.toNanos(), pause.toNanos() * 2));
-            pause = Duration.of(longer, TimeUnit.NANOSECONDS.toChronoUnit());
-            pausedNanos = nanoTime.getAsLong();
-            paused = true;
+            long delayNanos = Math.max(MIN_RETRY_DELAY.toNanos(), Math.min(MAX_RETRY_DELAY.toNanos(), retryDelay.toNanos() * 2));
+            retryDelay = Duration.of(delayNanos, TimeUnit.NANOSECONDS.toChronoUnit());
+            backoffStartNanos = nanoTime.getAsLong();
+            backingOff = true;
         });
     }
 }

@@ -14,7 +14,7 @@ final class ReportedContainers {
     /** A report must fit into a transaction; containers beyond this limit have no DNS names on other nodes. */
     private static final int MAX_BYTES = 256 << 10;
 
-    private Optional<AttachedContainers> heard = Optional.empty();
+    private Optional<AttachedContainers> lastReported = Optional.empty();
 
     /**
      * Returns the reported containers if the state does not match them. Called for every heartbeat, so a lost report is
@@ -22,21 +22,21 @@ final class ReportedContainers {
      */
     Optional<AttachedContainers> uncommitted(Heartbeat heartbeat, ClusterState state, String nodeId) {
         if (heartbeat.hasContainers()) {
-            heard = Optional.of(bounded(heartbeat.getContainers()));
+            lastReported = Optional.of(truncate(heartbeat.getContainers()));
         }
-        return heard.filter(containers -> NodeContainers.update(state, nodeId, containers).isPresent());
+        return lastReported.filter(containers -> NodeContainers.update(state, nodeId, containers).isPresent());
     }
 
-    private static AttachedContainers bounded(AttachedContainers all) {
-        AttachedContainers.Builder kept = AttachedContainers.newBuilder();
+    private static AttachedContainers truncate(AttachedContainers all) {
+        AttachedContainers.Builder truncated = AttachedContainers.newBuilder();
         int bytes = 0;
         for (AttachedContainer container : all.getContainersList()) {
             bytes += CodedOutputStream.computeMessageSize(1, container);
             if (bytes > MAX_BYTES) {
                 break;
             }
-            kept.addContainers(container);
+            truncated.addContainers(container);
         }
-        return kept.build();
+        return truncated.build();
     }
 }

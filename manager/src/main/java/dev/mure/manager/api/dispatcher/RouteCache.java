@@ -23,40 +23,40 @@ import java.util.concurrent.ConcurrentHashMap;
 final class RouteCache {
 
     private static final int TARGET_CHANGES_LEVEL =
-            NewFields.in(Route.newBuilder().setTargetChanges(TargetChanges.getDefaultInstance()).build()).level();
+            NewFields.of(Route.newBuilder().setTargetChanges(TargetChanges.getDefaultInstance()).build()).level();
 
     /**
      * A version of the routes.
      *
      * @param index the state index at which this version was created
      */
-    record Edition(long index, RouteSnapshot routes) {
+    record Version(long index, RouteSnapshot routes) {
 
         /** The version of a session that has not sent any routes yet. */
-        static final Edition NONE = new Edition(-1, RouteSnapshot.NONE);
+        static final Version NONE = new Version(-1, RouteSnapshot.NONE);
     }
 
     /** The messages that bring a session up to a version. */
-    record News(Edition edition, List<Routes> messages) {}
+    record Update(Version version, List<Routes> messages) {}
 
-    private record Readers(long editionIndex, int level) {}
+    private record UpdateKey(long versionIndex, int level) {}
 
     /**
      * @param index the latest state index, at which the version is still current
      */
-    private record Current(Edition edition, long index, Map<Readers, News> built) {}
+    private record Current(Version version, long index, Map<UpdateKey, Update> updates) {}
 
-    private volatile Current current = new Current(Edition.NONE, 0, new ConcurrentHashMap<>());
+    private volatile Current current = new Current(Version.NONE, 0, new ConcurrentHashMap<>());
 
     /** Applies a state change. Returns true if it creates a new version. */
-    boolean changed(ClusterState state, StateDelta delta) {
-        Edition before = current.edition;
-        RouteSnapshot routes = before.routes.after(state, delta);
+    boolean apply(ClusterState state, StateDelta delta) {
+        Version previous = current.version;
+        RouteSnapshot routes = previous.routes.after(state, delta);
         // A held stop waits for acknowledgements, even if no session has ever sent the route to its task.
-        boolean awaited = delta.restored() || delta.tasks().stream().flatMap(id -> state.task(id).stream())
-                .anyMatch(task -> HeldStops.isHeld(state, task) && task.getLeaving().getVersion() > before.index);
-        boolean isNew = state.index() != before.index && (awaited || !routes.equals(before.routes));
-        current = new Current(isNew ? new Edition(state.index(), routes) : before, state.index(),
+        boolean ackAwaited = delta.restored() || delta.tasks().stream().flatMap(id -> state.task(id).stream())
+                .anyMatch(task -> HeldStops.isHeld(state, task) && task.getLeaving().getVersion() > previous.index);
+        boolean isNew = state.index() != previous.index && (ackAwaited || !routes.equals(previous.routes));
+        current = new Current(isNew ? new Version(state.index(), routes) : previous, state.index(),
                 new ConcurrentHashMap<>());
         return isNew;
     }
@@ -67,20 +67,20 @@ final class RouteCache {
      * @param minIndex the minimum state index: a session must not send its agent older routes than an earlier session
      *     did
      */
-    Optional<News> since(Edition sent, long leastIndex, NodeDescription agent) {
-        Current now = current;
-        if (now.edition.index == sent.index || now.index < leastIndex) {
+    Optional<Update> updateSince(Version sent, long minIndex, NodeDescription agent) {
+        Current snapshot = current;
+        if (snapshot.version.index == sent.index || snapshot.index < minIndex) {
             return Optional.empty();
         }
         int level = FeatureLevel.of(agent.getFeatureLevel());
-        return Optional.of(now.built.computeIfAbsent(new Readers(sent.index, level), _ -> new News(now.edition,
-                sent.equals(Edition.NONE)
-                        ? readable(now.edition, level).complete(now.index)
-                        : readable(now.edition, level).since(readable(sent, level), now.index,
+        return Optional.of(snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level), _ -> new Update(snapshot.version,
+                sent.equals(Version.NONE)
+                        ? routesForLevel(snapshot.version, level).fullSync(snapshot.index)
+                        : routesForLevel(snapshot.version, level).diffFrom(routesForLevel(sent, level), snapshot.index,
                                 level >= TARGET_CHANGES_LEVEL))));
     }
 
-    private static RouteSnapshot readable(Edition edition, int level) {
-        return level >= NetworkLayouts.LEVEL ? edition.routes : edition.routes.withoutLayouts();
+    private static RouteSnapshot routesForLevel(Version version, int level) {
+        return level >= NetworkLayouts.LEVEL ? version.routes : version.routes.withoutLayouts();
     }
 }

@@ -16,8 +16,8 @@ import java.util.Optional;
 /** Decides whether this manager can currently serve an agent. */
 final class SessionAdmission {
 
-    private static final int MAX_ID = 64;
-    private static final int MAX_NAME = 255;
+    private static final int MAX_ID_LENGTH = 64;
+    private static final int MAX_NAME_LENGTH = 255;
     /** The maximum number of ids that still fits into one report. */
     private static final int MAX_HELD = 10_000;
     private static final int MAX_NEIGHBOURS = 1_000;
@@ -25,14 +25,14 @@ final class SessionAdmission {
     private SessionAdmission() {}
 
     /** Returns the status with which to reject the agent; empty if the agent is admitted. */
-    static Optional<Status> obstacle(Hello hello, Caller caller, ClusterState state, KnownLeader leadership) {
-        return malformed(hello)
-                .or(() -> notItself(hello, caller))
-                .or(() -> foreign(hello, state))
-                .or(() -> removed(hello, state))
-                .or(() -> copied(hello, state))
-                .or(() -> undecided(hello, state))
-                .or(() -> notNow(hello, state, leadership));
+    static Optional<Status> check(Hello hello, Caller caller, ClusterState state, KnownLeader leadership) {
+        return checkWellFormed(hello)
+                .or(() -> checkIdentity(hello, caller))
+                .or(() -> checkCluster(hello, state))
+                .or(() -> checkNotRemoved(hello, state))
+                .or(() -> checkNoDuplicateAgent(hello, state))
+                .or(() -> checkPredecessors(hello, state))
+                .or(() -> checkManagerReady(hello, state, leadership));
     }
 
     /** Returns the ids of the agent's tasks that are missing from this manager's state. */
@@ -40,26 +40,26 @@ final class SessionAdmission {
         return hello.getHeldTaskIdsList().stream().filter(id -> state.task(id).isEmpty()).distinct().toList();
     }
 
-    private static Optional<Status> malformed(Hello hello) {
-        if (hello.getNodeId().isEmpty() || hello.getNodeId().length() > MAX_ID
-                || hello.getNodeName().length() > MAX_NAME) {
+    private static Optional<Status> checkWellFormed(Hello hello) {
+        if (hello.getNodeId().isEmpty() || hello.getNodeId().length() > MAX_ID_LENGTH
+                || hello.getNodeName().length() > MAX_NAME_LENGTH) {
             return Optional
                     .of(Status.INVALID_ARGUMENT.withDescription("the agent's Hello has no valid node id and name"));
         }
         if (hello.getHeldTaskIdsCount() > MAX_HELD
-                || hello.getHeldTaskIdsList().stream().anyMatch(id -> id.isEmpty() || id.length() > MAX_ID)) {
+                || hello.getHeldTaskIdsList().stream().anyMatch(id -> id.isEmpty() || id.length() > MAX_ID_LENGTH)) {
             return Optional.of(Status.INVALID_ARGUMENT
                     .withDescription("the agent's Hello names too many tasks, or one without a valid id"));
         }
-        boolean crowded = hello.getNeighboursCount() > MAX_NEIGHBOURS || hello.getVolumesCount() > MAX_HELD
+        boolean tooMany = hello.getNeighboursCount() > MAX_NEIGHBOURS || hello.getVolumesCount() > MAX_HELD
                 || hello.getNeighboursList().stream().mapToInt(Neighbour::getVolumesCount).sum() > MAX_HELD;
-        return crowded
+        return tooMany
                 ? Optional.of(Status.INVALID_ARGUMENT
                         .withDescription("the agent's Hello names too many nodes or volumes of its machine"))
                 : Optional.empty();
     }
 
-    private static Optional<Status> notItself(Hello hello, Caller caller) {
+    private static Optional<Status> checkIdentity(Hello hello, Caller caller) {
         return caller.isNode(hello.getNodeId())
                 ? Optional.empty()
                 : Optional.of(Status.PERMISSION_DENIED.withDescription("the agent says that it is node "
@@ -67,8 +67,8 @@ final class SessionAdmission {
     }
 
     /** The gRPC server checks this when the stream opens, but the node may have been removed since. */
-    private static Optional<Status> removed(Hello hello, ClusterState state) {
-        return state.nodeRemoved(hello.getNodeId())
+    private static Optional<Status> checkNotRemoved(Hello hello, ClusterState state) {
+        return state.isNodeRemoved(hello.getNodeId())
                 ? Optional.of(Statuses.removed(hello.getNodeId()))
                 : Optional.empty();
     }
@@ -77,7 +77,7 @@ final class SessionAdmission {
      * Rejects the agent while another process has a session for the same node. If that process has exited, its session
      * is lost shortly; otherwise the two agents, each with its own tasks, would evict each other forever.
      */
-    private static Optional<Status> copied(Hello hello, ClusterState state) {
+    private static Optional<Status> checkNoDuplicateAgent(Hello hello, ClusterState state) {
         String process = hello.getDescription().getProcess();
         return state.node(hello.getNodeId())
                 .filter(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0)
@@ -93,21 +93,21 @@ final class SessionAdmission {
      * Defers the agent while the fate of another node on its host is undecided. This node takes over that node's
      * leftovers once that node is down, but not if it returns.
      */
-    private static Optional<Status> undecided(Hello hello, ClusterState state) {
+    private static Optional<Status> checkPredecessors(Hello hello, ClusterState state) {
         return hello.getNeighboursList()
                 .stream()
                 .map(Neighbour::getNodeId)
-                .filter(node -> PredecessorNodes.isAway(state, node))
+                .filter(node -> PredecessorNodes.isDisconnected(state, node))
                 .findFirst()
                 .map(node -> SessionRegistry.tryAnother("this machine has containers of node " + node
                         + ", which has just gone: whether it comes back is known in a moment"));
     }
 
-    private static Optional<Status> foreign(Hello hello, ClusterState state) {
+    private static Optional<Status> checkCluster(Hello hello, ClusterState state) {
         String clusterId = state.cluster().map(Cluster::getId).orElse("");
-        boolean foreign =
+        boolean otherCluster =
                 !clusterId.isEmpty() && !hello.getClusterId().isEmpty() && !hello.getClusterId().equals(clusterId);
-        return foreign
+        return otherCluster
                 ? Optional.of(Status.FAILED_PRECONDITION.withDescription("this agent belongs to cluster "
                         + hello.getClusterId()
                         + ", this manager to cluster " + clusterId
@@ -115,7 +115,7 @@ final class SessionAdmission {
                 : Optional.empty();
     }
 
-    private static Optional<Status> notNow(Hello hello, ClusterState state, KnownLeader leadership) {
+    private static Optional<Status> checkManagerReady(Hello hello, ClusterState state, KnownLeader leadership) {
         long epoch = state.cluster().map(Cluster::getEpoch).orElse(0L);
         boolean behind = hello.getClusterEpoch() > epoch
                 || (hello.getClusterEpoch() == epoch && hello.getAppliedIndex() > state.index());

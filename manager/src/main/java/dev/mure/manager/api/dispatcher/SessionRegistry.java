@@ -68,8 +68,8 @@ final class SessionRegistry {
         leaderSeenNanos = nanoTime.getAsLong();
     }
 
-    static Status tryAnother(String why) {
-        return Status.UNAVAILABLE.withDescription(why + ": try another manager");
+    static Status tryAnother(String reason) {
+        return Status.UNAVAILABLE.withDescription(reason + ": try another manager");
     }
 
     RouteCache routes() {
@@ -78,12 +78,12 @@ final class SessionRegistry {
 
     /** Returns the managers' addresses. Computing them scans all nodes, so the result is cached for all sessions. */
     List<String> managers(ClusterState state) {
-        ManagerList known = managers;
-        if (known.index() != state.index()) {
-            known = new ManagerList(state.index(), DesiredMembership.managers(state));
-            managers = known;
+        ManagerList cached = managers;
+        if (cached.index() != state.index()) {
+            cached = new ManagerList(state.index(), DesiredMembership.managers(state));
+            managers = cached;
         }
-        return known.addresses();
+        return cached.addresses();
     }
 
     KnownLeader leadership() {
@@ -107,7 +107,7 @@ final class SessionRegistry {
     }
 
     /** Returns the node's session, if this manager holds it. */
-    Optional<AgentSession> of(String nodeId) {
+    Optional<AgentSession> find(String nodeId) {
         return Optional.ofNullable(byNode.get(nodeId));
     }
 
@@ -116,8 +116,8 @@ final class SessionRegistry {
         return opened.sum();
     }
 
-    long lastHeardNanos() {
-        return all.stream().mapToLong(AgentSession::heardNanos).max().orElse(0);
+    long lastActivityNanos() {
+        return all.stream().mapToLong(AgentSession::lastActivityNanos).max().orElse(0);
     }
 
     /**
@@ -129,9 +129,9 @@ final class SessionRegistry {
             session.end(tryAnother(
                     closed ? "this manager is stopping" : "this manager has " + Limits.SESSIONS + " agents"));
         }
-        if (all.stream().filter(other -> other.isFrom(session)).count() > Limits.STREAMS_OF_A_NODE) {
+        if (all.stream().filter(other -> other.isSameNodeAs(session)).count() > Limits.STREAMS_PER_NODE) {
             session.end(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "this node has " + Limits.STREAMS_OF_A_NODE + " streams already: is another agent running with its"
+                    "this node has " + Limits.STREAMS_PER_NODE + " streams already: is another agent running with its"
                             + " certificate?"));
         }
     }
@@ -143,13 +143,13 @@ final class SessionRegistry {
         if (older != null) {
             older.end(tryAnother("the node opened a newer session"));
         }
-        return !session.over();
+        return !session.isEnded();
     }
 
     /** Unregisters an ended session, and reports it as lost if the state still lists it as held. */
-    void gone(AgentSession session) {
+    void remove(AgentSession session) {
         all.remove(session);
-        if (session.endedByAgent() && byNode.get(session.nodeId()) == session) {
+        if (session.wasEndedByAgent() && byNode.get(session.nodeId()) == session) {
             // Record this before removing the session, because any thread that finds the session missing reports its
             // loss.
             endedByAgent.put(session.nodeId(), session.id());
@@ -161,19 +161,19 @@ final class SessionRegistry {
     }
 
     /** Wakes the sessions that a state change affects, and reports lost sessions. */
-    void changed(ClusterState state, StateDelta delta) {
+    void onStateChanged(ClusterState state, StateDelta delta) {
         if (delta.restored()) {
-            all.forEach(AgentSession::anythingChanged);
+            all.forEach(AgentSession::onAnyChange);
             reportLosses(state);
             return;
         }
         boolean managersMayDiffer =
                 delta.nodes().stream().anyMatch(id -> state.node(id).map(Node::hasManager).orElse(true));
         if (managersMayDiffer || delta.cluster()) {
-            all.forEach(AgentSession::anythingChanged);
+            all.forEach(AgentSession::onAnyChange);
         } else {
-            concerned(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::anythingChanged);
-            changedTasks(state, delta).forEach((session, ids) -> session.tasksChanged(state, ids));
+            affectedNodeIds(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::onAnyChange);
+            changedTasks(state, delta).forEach((session, ids) -> session.onTasksChanged(state, ids));
         }
         seenIndex = state.index();
         for (String id : delta.nodes()) {
@@ -182,8 +182,8 @@ final class SessionRegistry {
     }
 
     /** Updates the routes and returns the number of sessions that have new routes to send. */
-    int routesChanged(ClusterState state, StateDelta delta) {
-        if (routes.changed(state, delta)) {
+    int updateRoutes(ClusterState state, StateDelta delta) {
+        if (routes.apply(state, delta)) {
             all.forEach(AgentSession::wake);
             return size();
         }
@@ -194,15 +194,15 @@ final class SessionRegistry {
 
     private Map<AgentSession, List<String>> changedTasks(ClusterState state, StateDelta delta) {
         Map<AgentSession, List<String>> tasks = new HashMap<>();
-        BiConsumer<String, String> add = (taskId, nodeId) -> of(nodeId)
+        BiConsumer<String, String> add = (taskId, nodeId) -> find(nodeId)
                 .ifPresent(session -> tasks.computeIfAbsent(session, _ -> new ArrayList<>()).add(taskId));
         delta.tasks().forEach(id -> state.task(id).ifPresent(task -> add.accept(id, task.getNodeId())));
-        delta.forgotten().forEach(add);
+        delta.removedTasks().forEach(add);
         return tasks;
     }
 
     /** Returns the ids of the nodes that are affected by more than task changes. */
-    private Stream<String> concerned(ClusterState state, StateDelta delta) {
+    private Stream<String> affectedNodeIds(ClusterState state, StateDelta delta) {
         Stream<String> withVolumes = delta.objects()
                 .stream()
                 .flatMap(id -> state.object(id).stream())
@@ -218,7 +218,7 @@ final class SessionRegistry {
                         .stream().anyMatch(revision -> revision.getMeta().getVersion() > seenIndex))
                 .flatMap(service -> state.tasksOfService(service.getId()).stream())
                 .map(Task::getNodeId);
-        Stream<String> withLogins = ServiceLogins.concerned(state, delta.objects()).map(Task::getNodeId);
+        Stream<String> withLogins = ServiceLogins.affectedTasks(state, delta.objects()).map(Task::getNodeId);
         return Stream
                 .of(delta.nodes().stream(), withVolumes, withServices,
                         withLogins)
@@ -236,7 +236,7 @@ final class SessionRegistry {
                 && Optional.ofNullable(byNode.get(node.getId())).filter(held -> held.id().equals(session.getId()))
                         .isEmpty();
         if (lost) {
-            reports.lose(SessionLost.newBuilder()
+            reports.reportLoss(SessionLost.newBuilder()
                     .setNodeId(node.getId())
                     .setSessionId(session.getId())
                     .setEndedByAgent(session.getId().equals(endedByAgent.get(node.getId())))
@@ -249,20 +249,20 @@ final class SessionRegistry {
         long now = nanoTime.getAsLong();
         ClusterState state = applied.current();
         for (AgentSession session : all) {
-            if (now - session.heardNanos() > timing.silenceNanos(state, session.phase())) {
+            if (now - session.lastActivityNanos() > timing.silenceTimeoutNanos(state, session.phase())) {
                 session.end(Status.UNAVAILABLE.withDescription(session.phase() == AgentSession.Phase.SERVING
                         ? "no heartbeat for three periods"
                         : "the session could not be opened in time: try another manager"));
             }
         }
-        Optional<String> before = leader;
+        Optional<String> previousLeader = leader;
         leader = leadership.leaderId();
         if (leader.isPresent()) {
             leaderSeenNanos = now;
-        } else if (now - leaderSeenNanos > timing.leaderlessNanos(state)) {
+        } else if (now - leaderSeenNanos > timing.leaderlessTimeoutNanos(state)) {
             all.forEach(session -> session.end(tryAnother("this manager has lost the leader")));
         }
-        boolean newLeader = leader.isPresent() && !leader.equals(before);
+        boolean newLeader = leader.isPresent() && !leader.equals(previousLeader);
         if (newLeader) {
             reportLosses(state);
             all.forEach(session -> session.reportRoutes(state));

@@ -8,26 +8,26 @@ import dev.mure.v1.Cluster;
 /** Derives session timeouts from the cluster's settings, with defaults for unset values. */
 final class SessionTiming {
 
-    private static final Duration HEARTBEAT = Durations.fromSeconds(1);
-    private static final Duration GRACE = Durations.fromSeconds(5);
-    private static final int MISSED_HEARTBEATS = 3;
-    private static final long OPENING_NANOS = java.time.Duration.ofSeconds(10).toNanos();
+    private static final Duration DEFAULT_HEARTBEAT_PERIOD = Durations.fromSeconds(1);
+    private static final Duration DEFAULT_NODE_GRACE = Durations.fromSeconds(5);
+    private static final int MAX_MISSED_HEARTBEATS = 3;
+    private static final long OPENING_TIMEOUT_NANOS = java.time.Duration.ofSeconds(10).toNanos();
 
     Duration heartbeatPeriod(ClusterState state) {
-        return state.cluster().map(Cluster::getHeartbeatPeriod).filter(Durations::isPositive).orElse(HEARTBEAT);
+        return state.cluster().map(Cluster::getHeartbeatPeriod).filter(Durations::isPositive).orElse(DEFAULT_HEARTBEAT_PERIOD);
     }
 
     /** Returns how long an agent may be silent. */
-    long silenceNanos(ClusterState state, AgentSession.Phase phase) {
+    long silenceTimeoutNanos(ClusterState state, AgentSession.Phase phase) {
         return switch (phase) {
-            case OPENING -> OPENING_NANOS;
-            case SERVING -> MISSED_HEARTBEATS * Durations.toNanos(heartbeatPeriod(state));
+            case OPENING -> OPENING_TIMEOUT_NANOS;
+            case SERVING -> MAX_MISSED_HEARTBEATS * Durations.toNanos(heartbeatPeriod(state));
         };
     }
 
     /** Returns how long this manager may be without a leader before it sends its agents to other managers. */
-    long leaderlessNanos(ClusterState state) {
-        Duration grace = state.cluster().map(Cluster::getNodeGrace).filter(Durations::isPositive).orElse(GRACE);
+    long leaderlessTimeoutNanos(ClusterState state) {
+        Duration grace = state.cluster().map(Cluster::getNodeGrace).filter(Durations::isPositive).orElse(DEFAULT_NODE_GRACE);
         return Durations.toNanos(grace) / 3;
     }
 }

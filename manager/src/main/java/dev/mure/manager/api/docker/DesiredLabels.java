@@ -11,13 +11,13 @@ import java.util.stream.Collectors;
 record DesiredLabels(List<Label> all) {
 
     /** Returns the keys of the labels to remove. */
-    List<String> removed(List<Label> present) {
-        Set<String> kept = all.stream().map(Label::getKey).collect(Collectors.toSet());
-        return present.stream().map(Label::getKey).filter(key -> !kept.contains(key)).toList();
+    List<String> removed(List<Label> current) {
+        Set<String> desiredKeys = all.stream().map(Label::getKey).collect(Collectors.toSet());
+        return current.stream().map(Label::getKey).filter(key -> !desiredKeys.contains(key)).toList();
     }
 
     /** Returns the labels that are new or have a different value. */
-    List<Label> added(List<Label> present) {
-        return all.stream().filter(label -> !present.contains(label)).toList();
+    List<Label> added(List<Label> current) {
+        return all.stream().filter(label -> !current.contains(label)).toList();
     }
 }

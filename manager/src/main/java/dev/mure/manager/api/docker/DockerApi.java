@@ -20,23 +20,23 @@ public final class DockerApi {
     public static final String VERSION = ApiVersions.NEWEST;
 
     private static final Pattern VERSIONED = Pattern.compile("/v(\\d{1,4})\\.(\\d{1,4})(/.*)");
-    private static final Set<String> SUBJECTS = Set.of("_ping", "auth", "build", "commit", "configs", "containers",
+    private static final Set<String> RESOURCES = Set.of("_ping", "auth", "build", "commit", "configs", "containers",
             "distribution", "events", "exec", "grpc", "images", "info", "networks", "nodes", "plugins", "secrets",
             "services",
             "session", "swarm", "system", "tasks", "version", "volumes");
 
-    private final DockerRouter routes = new DockerRouter();
-    private final String swarm;
+    private final DockerRouter router = new DockerRouter();
+    private final String swarmStatus;
 
-    private DockerApi(String swarm) {
-        this.swarm = swarm;
-        SystemEndpoints.greet(routes);
+    private DockerApi(String swarmStatus) {
+        this.swarmStatus = swarmStatus;
+        SystemEndpoints.addPingAndVersion(router);
     }
 
     /** Returns the API of a locked manager. */
     public static DockerApi locked() {
         DockerApi api = new DockerApi("locked");
-        new LockedSwarmEndpoints().addTo(api.routes);
+        new LockedSwarmEndpoints().addTo(api.router);
         return api;
     }
 
@@ -45,17 +45,17 @@ public final class DockerApi {
      */
     public DockerApi(RandomGenerator random) {
         this("active/manager");
-        RequestIdFactory requests = new RequestIdFactory(random);
-        new ServiceEndpoints(requests).addTo(routes);
-        new TaskEndpoints().addTo(routes);
-        new NodeEndpoints(requests).addTo(routes);
-        new FileEndpoints(FileKind.FILE_KIND_SECRET, "secrets", requests).addTo(routes);
-        new FileEndpoints(FileKind.FILE_KIND_CONFIG, "configs", requests).addTo(routes);
-        new NetworkEndpoints(requests).addTo(routes);
-        new SwarmEndpoints(requests).addTo(routes);
-        new LogEndpoints().addTo(routes);
-        new EventEndpoints().addTo(routes);
-        new SystemEndpoints().addTo(routes);
+        RequestIdFactory requestIds = new RequestIdFactory(random);
+        new ServiceEndpoints(requestIds).addTo(router);
+        new TaskEndpoints().addTo(router);
+        new NodeEndpoints(requestIds).addTo(router);
+        new FileEndpoints(FileKind.FILE_KIND_SECRET, "secrets", requestIds).addTo(router);
+        new FileEndpoints(FileKind.FILE_KIND_CONFIG, "configs", requestIds).addTo(router);
+        new NetworkEndpoints(requestIds).addTo(router);
+        new SwarmEndpoints(requestIds).addTo(router);
+        new LogEndpoints().addTo(router);
+        new EventEndpoints().addTo(router);
+        new SystemEndpoints().addTo(router);
     }
 
     /**
@@ -63,17 +63,17 @@ public final class DockerApi {
      *
      * @throws DockerApiException if the API version is not supported
      */
-    public static Optional<List<String>> path(String path) throws DockerApiException {
+    public static Optional<List<String>> parsePath(String path) throws DockerApiException {
         Matcher versioned = VERSIONED.matcher(path);
-        String rest = versioned.matches() ? versioned.group(3) : path;
-        List<String> segments = List.of(rest.substring(Math.min(1, rest.length())).split("/"));
+        String unversioned = versioned.matches() ? versioned.group(3) : path;
+        List<String> segments = List.of(unversioned.substring(Math.min(1, unversioned.length())).split("/"));
         if (!versioned.matches()) {
-            return Optional.of(segments).filter(all -> SUBJECTS.contains(all.getFirst()));
+            return Optional.of(segments).filter(all -> RESOURCES.contains(all.getFirst()));
         }
         int minor = Integer.parseInt(versioned.group(2));
         String version = versioned.group(1) + '.' + minor;
-        boolean first = versioned.group(1).equals("1");
-        if (!first || minor > ApiVersions.NEWEST_MINOR) {
+        boolean majorIsOne = versioned.group(1).equals("1");
+        if (!majorIsOne || minor > ApiVersions.NEWEST_MINOR) {
             throw new DockerApiException(400,
                     "client version " + version + " is too new. Maximum supported API version is " + VERSION);
         }
@@ -85,14 +85,14 @@ public final class DockerApi {
     }
 
     /** Returns this manager's swarm status, which is sent to clients with every response. */
-    public String swarm() {
-        return swarm;
+    public String swarmStatus() {
+        return swarmStatus;
     }
 
     /** Handles a request. Never throws: errors are returned as responses. */
-    public DockerResponse answer(DockerRequest request) {
+    public DockerResponse handle(DockerRequest request) {
         try {
-            return routes.find(request).answer(request);
+            return router.find(request).handle(request);
         } catch (DockerApiException e) {
             return DockerResponse.of(e);
         } catch (InvalidFieldException e) {

@@ -21,19 +21,19 @@ public final class DockerApiException extends Exception {
 
     /** Converts an error status of the Control API. */
     public static DockerApiException of(Status status) {
-        String line = Objects.requireNonNullElse(status.getDescription(), "");
+        String description = Objects.requireNonNullElse(status.getDescription(), "");
         return switch (status.getCode()) {
-            case NOT_FOUND -> new DockerApiException(404, line);
+            case NOT_FOUND -> new DockerApiException(404, description);
             // A version conflict: the object changed after it was read. Clients recognize this error by its text.
-            case ABORTED -> new DockerApiException(500, "rpc error: code = Unknown desc = " + line);
-            case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> wrapped(400, status.getCode(), line);
-            case UNAUTHENTICATED -> wrapped(401, status.getCode(), line);
-            case PERMISSION_DENIED -> wrapped(403, status.getCode(), line);
-            case ALREADY_EXISTS -> wrapped(409, status.getCode(), line);
-            case RESOURCE_EXHAUSTED -> wrapped(429, status.getCode(), line);
-            case UNIMPLEMENTED -> wrapped(501, status.getCode(), line);
-            case UNAVAILABLE -> wrapped(503, status.getCode(), line);
-            case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, INTERNAL, DATA_LOSS -> wrapped(500, status.getCode(), line);
+            case ABORTED -> new DockerApiException(500, "rpc error: code = Unknown desc = " + description);
+            case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> rpcError(400, status.getCode(), description);
+            case UNAUTHENTICATED -> rpcError(401, status.getCode(), description);
+            case PERMISSION_DENIED -> rpcError(403, status.getCode(), description);
+            case ALREADY_EXISTS -> rpcError(409, status.getCode(), description);
+            case RESOURCE_EXHAUSTED -> rpcError(429, status.getCode(), description);
+            case UNIMPLEMENTED -> rpcError(501, status.getCode(), description);
+            case UNAVAILABLE -> rpcError(503, status.getCode(), description);
+            case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, INTERNAL, DATA_LOSS -> rpcError(500, status.getCode(), description);
         };
     }
 
@@ -41,11 +41,11 @@ public final class DockerApiException extends Exception {
         return new DockerApiException(400, "invalid JSON: " + e.getMessage());
     }
 
-    private static DockerApiException wrapped(int httpStatus, Status.Code code, String line) {
+    private static DockerApiException rpcError(int httpStatus, Status.Code code, String description) {
         String name = Arrays.stream(code.name().split("_"))
                 .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
                 .collect(Collectors.joining());
-        return new DockerApiException(httpStatus, "rpc error: code = " + name + " desc = " + line);
+        return new DockerApiException(httpStatus, "rpc error: code = " + name + " desc = " + description);
     }
 
     /** Returns the HTTP status code. */

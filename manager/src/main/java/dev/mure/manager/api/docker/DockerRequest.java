@@ -40,17 +40,17 @@ import java.util.regex.Pattern;
  */
 public record DockerRequest(String method, List<String> path, Map<String, String> query, String registryLogin,
         String body,
-        Channel control, PollState lastShown) {
+        Channel control, PollState pollState) {
 
     /**
      * Maximum time to retry while the managers elect a leader, because a client that follows an update exits on the
      * first error.
      */
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     /** Matches Unix timestamps up to the year 5138. */
-    private static final Pattern TIME = Pattern.compile("(\\d{1,11})(?:\\.(\\d{1,9}))?");
-    private static final Set<String> UNTRUE = Set.of("", "0", "no", "false", "none");
+    private static final Pattern UNIX_TIME = Pattern.compile("(\\d{1,11})(?:\\.(\\d{1,9}))?");
+    private static final Set<String> FALSE_VALUES = Set.of("", "0", "no", "false", "none");
 
     /** Returns the object id or name in a path such as {@code /services/ID/update}. */
     String id() {
@@ -58,8 +58,8 @@ public record DockerRequest(String method, List<String> path, Map<String, String
     }
 
     /** Parses a boolean query parameter; every value outside {@link #FALSE_VALUES} is true. */
-    boolean asksFor(String parameter) {
-        return !UNTRUE.contains(query.getOrDefault(parameter, "").toLowerCase(Locale.ROOT));
+    boolean isTrue(String parameter) {
+        return !FALSE_VALUES.contains(query.getOrDefault(parameter, "").toLowerCase(Locale.ROOT));
     }
 
     /** Returns the object version that the client read before this update. */
@@ -78,7 +78,7 @@ public record DockerRequest(String method, List<String> path, Map<String, String
         if (text.isEmpty()) {
             return Optional.empty();
         }
-        Matcher time = TIME.matcher(text);
+        Matcher time = UNIX_TIME.matcher(text);
         if (!time.matches()) {
             throw new DockerApiException(400,
                     "invalid " + parameter + " '" + text + "': expected a time in seconds since 1970");
@@ -90,18 +90,18 @@ public record DockerRequest(String method, List<String> path, Map<String, String
                 .build());
     }
 
-    ListFilters filters(String... known) throws DockerApiException {
-        return ListFilters.parse(query.getOrDefault("filters", ""), Set.of(known));
+    ListFilters filters(String... allowedKeys) throws DockerApiException {
+        return ListFilters.parse(query.getOrDefault("filters", ""), Set.of(allowedKeys));
     }
 
     /** Parses the body as a JSON object. */
     JsonObjectReader fields() throws DockerApiException {
-        return new JsonObjectReader(object(body, "request body"));
+        return new JsonObjectReader(parseObject(body, "request body"));
     }
 
-    static JsonObject object(String text, String what) throws DockerApiException {
+    static JsonObject parseObject(String text, String source) throws DockerApiException {
         if (text.isBlank()) {
-            throw new DockerApiException(400, "invalid JSON: got EOF while reading " + what);
+            throw new DockerApiException(400, "invalid JSON: got EOF while reading " + source);
         }
         try {
             JsonReader reader = new JsonReader(new StringReader(text));
@@ -113,7 +113,7 @@ public record DockerRequest(String method, List<String> path, Map<String, String
         } catch (JsonParseException | IOException e) {
             // Replaced below, because the library's message is specific to Java.
         }
-        throw new DockerApiException(400, "invalid JSON: the " + what + " must be one object");
+        throw new DockerApiException(400, "invalid JSON: the " + source + " must be one object");
     }
 
     /**
@@ -121,12 +121,12 @@ public record DockerRequest(String method, List<String> path, Map<String, String
      * id makes the retry idempotent.
      */
     <Q, R> R call(MethodDescriptor<Q, R> rpc, Q request) throws DockerApiException {
-        Deadline timeout = Deadline.in(TIMEOUT);
+        Deadline deadline = Deadline.after(RETRY_TIMEOUT);
         while (true) {
             try {
                 return ClientCalls.blockingUnaryCall(control, rpc, CallOptions.DEFAULT, request);
             } catch (StatusRuntimeException e) {
-                if (!mayPass(e) || timeout.isOver()) {
+                if (!isRetryable(e) || deadline.isExpired()) {
                     throw DockerApiException.of(e.getStatus());
                 }
             }
@@ -137,14 +137,14 @@ public record DockerRequest(String method, List<String> path, Map<String, String
     /** Sleeps briefly before a retry or the next poll. */
     static void pause() throws DockerApiException {
         try {
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_DELAY);
         } catch (InterruptedException e) {
             throw DockerApiException.of(Statuses.interrupted().getStatus());
         }
     }
 
-    private static boolean mayPass(StatusRuntimeException e) {
-        String detail = Statuses.trailers(e).get(Statuses.DETAIL);
+    private static boolean isRetryable(StatusRuntimeException e) {
+        String detail = Statuses.trailers(e).get(Statuses.DETAIL_TYPE);
         return e.getStatus().getCode() == Status.Code.UNAVAILABLE
                 || OutcomeUnknown.getDescriptor().getFullName().equals(detail);
     }

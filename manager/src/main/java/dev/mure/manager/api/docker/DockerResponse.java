@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 public sealed interface DockerResponse {
 
     /** A response whose body is complete. */
-    record Whole(int status, String contentType, String text) implements DockerResponse {}
+    record Buffered(int status, String contentType, String text) implements DockerResponse {}
 
     /** A response whose body is streamed in chunks. */
-    record Streamed(String contentType, Output output) implements DockerResponse {}
+    record Streamed(String contentType, BodyWriter writer) implements DockerResponse {}
 
     /** Writes a streamed body; returns at the end of the stream. */
-    interface Output {
+    interface BodyWriter {
         void writeTo(Sink sink) throws IOException;
     }
 
@@ -32,16 +32,16 @@ public sealed interface DockerResponse {
     }
 
     static DockerResponse json(int status, @Nullable Object tree) {
-        return new Whole(status, JSON, JsonTreeWriter.compact(tree) + '\n');
+        return new Buffered(status, JSON, JsonTreeWriter.compact(tree) + '\n');
     }
 
-    static DockerResponse nothing(int status) {
-        return new Whole(status, JSON, "");
+    static DockerResponse empty(int status) {
+        return new Buffered(status, JSON, "");
     }
 
     /** Returns an error response in Docker's format. */
-    static Whole of(DockerApiException fault) {
-        return new Whole(fault.status(), JSON,
-                JsonTreeWriter.compact(Map.of("message", String.valueOf(fault.getMessage()))) + '\n');
+    static Buffered of(DockerApiException error) {
+        return new Buffered(error.status(), JSON,
+                JsonTreeWriter.compact(Map.of("message", String.valueOf(error.getMessage()))) + '\n');
     }
 }

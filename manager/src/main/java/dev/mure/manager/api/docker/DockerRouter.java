@@ -9,27 +9,27 @@ import java.util.stream.IntStream;
 final class DockerRouter {
 
     /** Matches any single path segment. */
-    private static final String ANY = "*";
+    private static final String ANY_SEGMENT = "*";
     /** At the end of a pattern, matches all remaining segments. */
-    private static final String REST = "**";
+    private static final String ANY_SUFFIX = "**";
 
     private final List<Route> routes = new ArrayList<>();
 
     /** Handles a request. */
-    interface Action {
-        DockerResponse answer(DockerRequest request) throws DockerApiException, InvalidFieldException;
+    interface Handler {
+        DockerResponse handle(DockerRequest request) throws DockerApiException, InvalidFieldException;
     }
 
-    private record Route(String method, List<String> path, Action action) {
+    private record Route(String method, List<String> path, Handler handler) {
 
-        boolean leads(DockerRequest request) {
-            List<String> asked = request.path();
-            boolean open = path.getLast().equals(REST);
-            int fixed = open ? path.size() - 1 : path.size();
+        boolean matches(DockerRequest request) {
+            List<String> segments = request.path();
+            boolean prefixOnly = path.getLast().equals(ANY_SUFFIX);
+            int fixed = prefixOnly ? path.size() - 1 : path.size();
             return method.equals(request.method())
-                    && (open ? asked.size() >= fixed : asked.size() == fixed)
+                    && (prefixOnly ? segments.size() >= fixed : segments.size() == fixed)
                     && IntStream.range(0, fixed)
-                            .allMatch(i -> path.get(i).equals(ANY) || path.get(i).equals(asked.get(i)));
+                            .allMatch(i -> path.get(i).equals(ANY_SEGMENT) || path.get(i).equals(segments.get(i)));
         }
     }
 
@@ -38,17 +38,17 @@ final class DockerRouter {
      *
      * @param path the pattern, with {@code *} for each segment that may have any value
      */
-    DockerRouter add(String method, String path, Action action) {
-        routes.add(new Route(method, List.of(path.split("/", -1)), action));
+    DockerRouter add(String method, String path, Handler handler) {
+        routes.add(new Route(method, List.of(path.split("/", -1)), handler));
         return this;
     }
 
     /** Returns the handler of the first matching route. */
-    Action find(DockerRequest request) throws DockerApiException {
+    Handler find(DockerRequest request) throws DockerApiException {
         return routes.stream()
-                .filter(route -> route.leads(request))
+                .filter(route -> route.matches(request))
                 .findFirst()
-                .map(Route::action)
+                .map(Route::handler)
                 .orElseThrow(() -> new DockerApiException(404, "page not found"));
     }
 }

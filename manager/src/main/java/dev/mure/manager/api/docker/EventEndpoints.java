@@ -19,28 +19,28 @@ import java.util.stream.Stream;
 final class EventEndpoints {
 
     private static final String[] FILTERS =
-            Stream.concat(EventDocument.FILTERS.stream(), EventDocument.FILTERS_OF_ENGINES.stream())
+            Stream.concat(EventDocument.FILTERS.stream(), EventDocument.ENGINE_FILTERS.stream())
                     .toArray(String[]::new);
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "events", EventEndpoints::follow);
+    void addTo(DockerRouter router) {
+        router.add("GET", "events", EventEndpoints::streamEvents);
     }
 
-    private static DockerResponse follow(DockerRequest request) throws DockerApiException {
-        WatchEventsRequest.Builder wanted = WatchEventsRequest.newBuilder();
-        request.time("since").ifPresent(wanted::setSince);
-        request.time("until").ifPresent(wanted::setUntil);
+    private static DockerResponse streamEvents(DockerRequest request) throws DockerApiException {
+        WatchEventsRequest.Builder watch = WatchEventsRequest.newBuilder();
+        request.time("since").ifPresent(watch::setSince);
+        request.time("until").ifPresent(watch::setUntil);
         request.filters(FILTERS).values().forEach((key, values) -> values
-                .forEach(value -> wanted.addFilters(Label.newBuilder().setKey(key).setValue(value))));
+                .forEach(value -> watch.addFilters(Label.newBuilder().setKey(key).setValue(value))));
         try {
-            Iterator<WatchEventsResponse> answers = ClientCalls.blockingServerStreamingCall(request.control(),
-                    ControlGrpc.getWatchEventsMethod(), CallOptions.DEFAULT, wanted.build());
+            Iterator<WatchEventsResponse> responses = ClientCalls.blockingServerStreamingCall(request.control(),
+                    ControlGrpc.getWatchEventsMethod(), CallOptions.DEFAULT, watch.build());
             // The first response arrives immediately, or the call fails with the reason.
-            WatchEventsResponse first = answers.next();
+            WatchEventsResponse first = responses.next();
             return new DockerResponse.Streamed(DockerResponse.JSON, sink -> {
                 write(first, sink);
-                while (answers.hasNext()) {
-                    write(answers.next(), sink);
+                while (responses.hasNext()) {
+                    write(responses.next(), sink);
                 }
             });
         } catch (StatusRuntimeException e) {
@@ -48,8 +48,8 @@ final class EventEndpoints {
         }
     }
 
-    private static void write(WatchEventsResponse answer, DockerResponse.Sink sink) throws IOException {
-        for (Event event : answer.getEventsList()) {
+    private static void write(WatchEventsResponse response, DockerResponse.Sink sink) throws IOException {
+        for (Event event : response.getEventsList()) {
             sink.write((JsonTreeWriter.compact(EventDocument.of(event)) + '\n').getBytes(StandardCharsets.UTF_8));
         }
     }

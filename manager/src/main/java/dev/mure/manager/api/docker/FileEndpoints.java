@@ -22,19 +22,19 @@ final class FileEndpoints {
 
     private final FileKind kind;
     private final String path;
-    private final RequestIdFactory requests;
+    private final RequestIdFactory requestIds;
 
     /**
      * @param path the resource path: {@code secrets} or {@code configs}
      */
-    FileEndpoints(FileKind kind, String path, RequestIdFactory requests) {
+    FileEndpoints(FileKind kind, String path, RequestIdFactory requestIds) {
         this.kind = kind;
         this.path = path;
-        this.requests = requests;
+        this.requestIds = requestIds;
     }
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", path, this::list)
+    void addTo(DockerRouter router) {
+        router.add("GET", path, this::list)
                 .add("POST", path + "/create", this::create)
                 .add("GET", path + "/*", this::inspect)
                 .add("POST", path + "/*/update", this::update)
@@ -46,7 +46,7 @@ final class FileEndpoints {
         List<Object> documents = new ArrayList<>();
         for (FileView file : request.call(ControlGrpc.getListFilesMethod(),
                 ListFilesRequest.newBuilder().setKind(kind).setWithData(true).build()).getFilesList()) {
-            if (isNamed(file, filters) && filters.fitLabels("label", file.getLabelsList())) {
+            if (matchesIdOrName(file, filters) && filters.matchesLabels("label", file.getLabelsList())) {
                 documents.add(FileDocument.of(file, kind));
             }
         }
@@ -57,7 +57,7 @@ final class FileEndpoints {
      * Unlike in other lists, Swarm returns the objects that match any of these keys, and compares names
      * case-insensitively.
      */
-    private static boolean isNamed(FileView file, ListFilters filters) {
+    private static boolean matchesIdOrName(FileView file, ListFilters filters) {
         String name = file.getName();
         return Stream.of("id", "name", "names").allMatch(key -> filters.of(key).isEmpty())
                 || filters.of("id").stream().anyMatch(file.getId()::startsWith)
@@ -80,12 +80,12 @@ final class FileEndpoints {
         JsonObjectReader fields = request.fields();
         return DockerResponse.json(201, new TemplateObject().put("ID", request.call(ControlGrpc.getCreateFileMethod(),
                 CreateFileRequest.newBuilder()
-                        .setRequest(requests.id())
+                        .setRequest(requestIds.next())
                         .setKind(kind)
-                        .setName(fields.text("Name"))
+                        .setName(fields.string("Name"))
                         .addAllLabels(fields.labels("Labels"))
                         .setData(data(fields))
-                        .setTemplateDriver(fields.object("Templating").text("Name"))
+                        .setTemplateDriver(fields.object("Templating").string("Name"))
                         .build())
                 .getId()));
     }
@@ -96,14 +96,14 @@ final class FileEndpoints {
      */
     private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
         JsonObjectReader fields = request.fields();
-        FileView present = find(request, false);
-        if (fields.has("Name") && !fields.text("Name").equals(present.getName())) {
+        FileView current = find(request, false);
+        if (fields.has("Name") && !fields.string("Name").equals(current.getName())) {
             throw new DockerApiException(400, "rpc error: code = InvalidArgument desc = only updates to Labels are allowed");
         }
         UpdateFileRequest.Builder update = UpdateFileRequest.newBuilder()
-                .setRequest(requests.id())
+                .setRequest(requestIds.next())
                 .setKind(kind)
-                .setFile(present.getId());
+                .setFile(current.getId());
         if (request.query().containsKey("version")) {
             update.setVersion(request.version(kind == FileKind.FILE_KIND_SECRET ? "secret" : "config"));
         }
@@ -112,18 +112,18 @@ final class FileEndpoints {
         }
         if (fields.has("Labels")) {
             DesiredLabels labels = new DesiredLabels(fields.labels("Labels"));
-            update.addAllAddLabels(labels.added(present.getLabelsList()))
-                    .addAllRemoveLabels(labels.removed(present.getLabelsList()));
+            update.addAllAddLabels(labels.added(current.getLabelsList()))
+                    .addAllRemoveLabels(labels.removed(current.getLabelsList()));
         }
         if (fields.has("Data") || update.getAddLabelsCount() + update.getRemoveLabelsCount() > 0) {
             request.call(ControlGrpc.getUpdateFileMethod(), update.build());
         }
-        return DockerResponse.nothing(200);
+        return DockerResponse.empty(200);
     }
 
     private static ByteString data(JsonObjectReader fields) throws DockerApiException, InvalidFieldException {
         try {
-            return ByteString.copyFrom(Base64.getDecoder().decode(fields.text("Data")));
+            return ByteString.copyFrom(Base64.getDecoder().decode(fields.string("Data")));
         } catch (IllegalArgumentException e) {
             throw new DockerApiException(400, "invalid JSON: Data: expected base64");
         }
@@ -131,7 +131,7 @@ final class FileEndpoints {
 
     private DockerResponse remove(DockerRequest request) throws DockerApiException {
         request.call(ControlGrpc.getRemoveFileMethod(),
-                RemoveFileRequest.newBuilder().setRequest(requests.id()).setKind(kind).setFile(request.id()).build());
-        return DockerResponse.nothing(204);
+                RemoveFileRequest.newBuilder().setRequest(requestIds.next()).setKind(kind).setFile(request.id()).build());
+        return DockerResponse.empty(204);
     }
 }

@@ -29,10 +29,10 @@ record IngressAddresses(SortedMap<String, String> byNode) {
     /** Lists the nodes only if one of the services needs them. */
     static IngressAddresses of(DockerRequest request, Collection<ServiceView> services) throws DockerApiException {
         SortedMap<String, String> byNode = new TreeMap<>();
-        if (services.stream().anyMatch(IngressAddresses::onlyPublishes)) {
-            for (NodeView view : NodeEndpoints.all(request)) {
+        if (services.stream().anyMatch(IngressAddresses::publishesWithoutNetwork)) {
+            for (NodeView view : NodeEndpoints.listAll(request)) {
                 Node node = view.getNode();
-                if (TaskStates.passesOn(node)) {
+                if (TaskStates.isProxying(node)) {
                     cidr(NodeEndpoints.address(node)).ifPresent(address -> byNode.put(node.getId(), address));
                 }
             }
@@ -40,7 +40,7 @@ record IngressAddresses(SortedMap<String, String> byNode) {
         return new IngressAddresses(byNode);
     }
 
-    private static boolean onlyPublishes(ServiceView service) {
+    private static boolean publishesWithoutNetwork(ServiceView service) {
         return service.getSpec().getEndpoint().getPortsCount() > 0
                 && service.getSpec().getTask().getNetworksCount() == 0;
     }
@@ -58,14 +58,14 @@ record IngressAddresses(SortedMap<String, String> byNode) {
 
     /** Returns the address shown as the virtual IP: the first node's, so that all managers return the same one. */
     Optional<String> virtualIp(ServiceView service) {
-        return onlyPublishes(service) ? byNode.values().stream().findFirst() : Optional.empty();
+        return publishesWithoutNetwork(service) ? byNode.values().stream().findFirst() : Optional.empty();
     }
 
     TemplateObject addTo(TemplateObject document, ServiceView service) {
         virtualIp(service).ifPresent(address -> {
             // Copy the object, because the original omits this field from its JSON.
             TemplateObject endpoint = new TemplateObject();
-            document.object("Endpoint").shown().forEach(endpoint::put);
+            document.object("Endpoint").jsonFields().forEach(endpoint::put);
             endpoint.put("VirtualIPs", List.of(new TemplateObject().put("NetworkID", NETWORK).put("Addr", address)));
             document.put("Endpoint", endpoint);
         });
@@ -74,7 +74,7 @@ record IngressAddresses(SortedMap<String, String> byNode) {
 
     TemplateObject addTo(TemplateObject document, Task task, ServiceView service) {
         String address = byNode.get(task.getNodeId());
-        if (address == null || !onlyPublishes(service) || task.getAddressesCount() > 0 || TaskStates.ended(task)) {
+        if (address == null || !publishesWithoutNetwork(service) || task.getAddressesCount() > 0 || TaskStates.isTerminal(task)) {
             return document;
         }
         TemplateObject network = new TemplateObject().put("ID", NETWORK).put("Spec", new TemplateObject()

@@ -22,11 +22,11 @@ record ListFilters(Map<String, List<String>> values) {
     private static final int MAX_EXPANDED_LENGTH = 100_000;
 
     /** Parses both formats: Go clients send {@code {"name":{"web":true}}}, others {@code {"name":["web"]}}. */
-    static ListFilters parse(String text, Set<String> known) throws DockerApiException {
+    static ListFilters parse(String text, Set<String> allowedKeys) throws DockerApiException {
         Map<String, List<String>> values = new HashMap<>();
         if (!text.isBlank()) {
-            for (Map.Entry<String, JsonElement> entry : DockerRequest.object(text, "filters").entrySet()) {
-                if (!known.contains(entry.getKey())) {
+            for (Map.Entry<String, JsonElement> entry : DockerRequest.parseObject(text, "filters").entrySet()) {
+                if (!allowedKeys.contains(entry.getKey())) {
                     throw new DockerApiException(400, "invalid filter '" + entry.getKey() + "'");
                 }
                 values.put(entry.getKey(), values(entry.getKey(), entry.getValue()));
@@ -51,16 +51,16 @@ record ListFilters(Map<String, List<String>> values) {
     }
 
     /** True if the key has no values, or one of its values satisfies the predicate. */
-    boolean fit(String key, Predicate<String> value) {
+    boolean matches(String key, Predicate<String> value) {
         return of(key).isEmpty() || of(key).stream().anyMatch(value);
     }
 
     /** Like {@link #matches}, for a key with a fixed set of case-insensitive values. Empty values are ignored. */
-    boolean fitWord(String key, String actual) {
+    boolean matchesIgnoreCase(String key, String actual) {
         return of(key).stream().allMatch(String::isEmpty) || of(key).stream().anyMatch(actual::equalsIgnoreCase);
     }
 
-    void requireWords(String key, String... allowed) throws DockerApiException {
+    void requireOneOf(String key, String... allowed) throws DockerApiException {
         for (String value : of(key)) {
             if (!value.isEmpty() && Stream.of(allowed).noneMatch(value::equalsIgnoreCase)) {
                 throw new DockerApiException(400, "Invalid " + key + " filter: '" + value + "'");
@@ -77,7 +77,7 @@ record ListFilters(Map<String, List<String>> values) {
             throw new DockerApiException(400, "invalid filter '" + key + "': too large: use fewer or smaller repetitions");
         }
         List<Pattern> patterns = of(key).stream().flatMap(ListFilters::compile).toList();
-        return text -> fit(key, text::equals) || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
+        return text -> matches(key, text::equals) || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
     }
 
     /**
@@ -103,24 +103,24 @@ record ListFilters(Map<String, List<String>> values) {
     /** Returns the label filters of a swarm object, for which {@code KEY=} means any value, as {@code KEY} does. */
     List<String> labels(String key) {
         return of(key).stream()
-                .map(wanted -> wanted.endsWith("=") && wanted.indexOf('=') == wanted.length() - 1
-                        ? wanted.substring(0, wanted.length() - 1)
-                        : wanted)
+                .map(filter -> filter.endsWith("=") && filter.indexOf('=') == filter.length() - 1
+                        ? filter.substring(0, filter.length() - 1)
+                        : filter)
                 .toList();
     }
 
-    boolean fitLabels(String key, List<Label> labels) {
+    boolean matchesLabels(String key, List<Label> labels) {
         return hasAll(labels, labels(key));
     }
 
     /** Matches labels as the engine does for networks, where {@code KEY=} means the empty value. */
-    boolean fitLabelsExactly(String key, List<Label> labels) {
+    boolean matchesLabelsExactly(String key, List<Label> labels) {
         return hasAll(labels, of(key));
     }
 
     private static boolean hasAll(List<Label> labels, List<String> filters) {
-        return filters.stream().allMatch(wanted -> labels.stream()
+        return filters.stream().allMatch(filter -> labels.stream()
                 .flatMap(label -> Stream.of(label.getKey(), label.getKey() + '=' + label.getValue()))
-                .anyMatch(wanted::equals));
+                .anyMatch(filter::equals));
     }
 }

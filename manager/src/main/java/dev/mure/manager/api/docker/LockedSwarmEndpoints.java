@@ -11,28 +11,28 @@ import java.util.List;
 final class LockedSwarmEndpoints {
 
     /** Clients print this message verbatim, so it names Docker's own command. */
-    private static final String LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+    private static final String LOCKED_MESSAGE = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
             + " \"docker swarm unlock\" to unlock it.";
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "info", _ -> DockerResponse.json(SystemEndpoints.machine(Node.getDefaultInstance()).put("Swarm",
+    void addTo(DockerRouter router) {
+        router.add("GET", "info", _ -> DockerResponse.json(SystemEndpoints.hostInfo(Node.getDefaultInstance()).put("Swarm",
                 new TemplateObject()
                         .put("NodeID", "")
                         .put("LocalNodeState", "locked")
                         .put("ControlAvailable", false)
-                        .put("Error", LOCKED)
+                        .put("Error", LOCKED_MESSAGE)
                         .put("RemoteManagers", null))))
                 .add("POST", "swarm/unlock", LockedSwarmEndpoints::unlock);
         for (String method : List.of("GET", "POST", "DELETE", "PUT", "HEAD")) {
-            routes.add(method, "**", _ -> {
-                throw new DockerApiException(503, LOCKED);
+            router.add(method, "**", _ -> {
+                throw new DockerApiException(503, LOCKED_MESSAGE);
             });
         }
     }
 
     private static DockerResponse unlock(DockerRequest request) throws DockerApiException, InvalidFieldException {
         request.call(ControlGrpc.getUnlockManagerMethod(),
-                UnlockManagerRequest.newBuilder().setUnlockKey(request.fields().text("UnlockKey")).build());
-        return DockerResponse.nothing(200);
+                UnlockManagerRequest.newBuilder().setUnlockKey(request.fields().string("UnlockKey")).build());
+        return DockerResponse.empty(200);
     }
 }

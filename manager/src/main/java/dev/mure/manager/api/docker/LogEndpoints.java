@@ -32,50 +32,50 @@ import java.util.stream.Collectors;
  */
 final class LogEndpoints {
 
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSSSS'Z'").withZone(ZoneOffset.UTC);
-    private static final int FRAME_HEADER = 8;
-    private static final byte OUTPUT = 1;
-    private static final byte ERROR_OUTPUT = 2;
+    private static final int FRAME_HEADER_BYTES = 8;
+    private static final byte STDOUT = 1;
+    private static final byte STDERR = 2;
     /** Clients print a frame of this type and exit with status 1. */
-    private static final byte TROUBLE = 3;
+    private static final byte SYSTEM_ERROR = 3;
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "services/*/logs", request -> {
-            boolean terminal = request.call(ControlGrpc.getGetServiceMethod(),
+    void addTo(DockerRouter router) {
+        router.add("GET", "services/*/logs", request -> {
+            boolean tty = request.call(ControlGrpc.getGetServiceMethod(),
                     GetServiceRequest.newBuilder().setService(request.id()).build())
                     .getService().getSpec().getTask().getContainer().getTty();
-            return read(request, terminal);
+            return read(request, tty);
         }).add("GET", "tasks/*/logs", request -> read(request, TaskEndpoints.find(request).getSpec().getContainer().getTty()));
     }
 
     /**
      * @param tty if true, all output is sent as one raw stream, without frames
      */
-    private static DockerResponse read(DockerRequest request, boolean terminal) throws DockerApiException {
-        boolean output = request.asksFor("stdout");
-        boolean errorOutput = request.asksFor("stderr");
-        if (!output && !errorOutput) {
+    private static DockerResponse read(DockerRequest request, boolean tty) throws DockerApiException {
+        boolean stdout = request.isTrue("stdout");
+        boolean stderr = request.isTrue("stderr");
+        if (!stdout && !stderr) {
             throw new DockerApiException(400, "Bad parameters: you must choose at least one stream");
         }
-        ReadLogsRequest wanted = ReadLogsRequest.newBuilder().setTarget(request.id()).setRange(range(request)).build();
-        Style style =
-                new Style(output, errorOutput, request.asksFor("timestamps"), request.asksFor("details"), terminal);
+        ReadLogsRequest logsRequest = ReadLogsRequest.newBuilder().setTarget(request.id()).setRange(range(request)).build();
+        LogOptions options =
+                new LogOptions(stdout, stderr, request.isTrue("timestamps"), request.isTrue("details"), tty);
         return new DockerResponse.Streamed(
-                terminal ? "application/vnd.docker.raw-stream" : "application/vnd.docker.multiplexed-stream",
-                sink -> pass(request, wanted, style, sink));
+                tty ? "application/vnd.docker.raw-stream" : "application/vnd.docker.multiplexed-stream",
+                sink -> streamLogs(request, logsRequest, options, sink));
     }
 
     /** The streams and line prefixes that the client requested. */
-    private record Style(boolean output, boolean errorOutput, boolean timestamps, boolean details, boolean terminal) {
+    private record LogOptions(boolean stdout, boolean stderr, boolean timestamps, boolean details, boolean tty) {
 
-        boolean has(LogLine line) {
-            return line.getErrorOutput() ? errorOutput : output;
+        boolean includes(LogLine line) {
+            return line.getErrorOutput() ? stderr : stdout;
         }
     }
 
     private static LogRange range(DockerRequest request) throws DockerApiException {
-        LogRange.Builder range = LogRange.newBuilder().setFollow(request.asksFor("follow"));
+        LogRange.Builder range = LogRange.newBuilder().setFollow(request.isTrue("follow"));
         String tail = request.query().getOrDefault("tail", "all");
         try {
             if (!tail.isEmpty() && !tail.equals("all")) {
@@ -88,28 +88,28 @@ final class LogEndpoints {
         return range.build();
     }
 
-    private static void pass(DockerRequest request, ReadLogsRequest wanted, Style style, DockerResponse.Sink sink)
+    private static void streamLogs(DockerRequest request, ReadLogsRequest logsRequest, LogOptions options, DockerResponse.Sink sink)
             throws IOException {
-        Map<String, String> writers = new HashMap<>();
-        List<String> troubles = new ArrayList<>();
+        Map<String, String> sourceDetailsByTask = new HashMap<>();
+        List<String> errors = new ArrayList<>();
         try {
-            Iterator<ReadLogsResponse> answers = ClientCalls.blockingServerStreamingCall(request.control(),
-                    ControlGrpc.getReadLogsMethod(), CallOptions.DEFAULT, wanted);
-            while (answers.hasNext()) {
-                ReadLogsResponse answer = answers.next();
-                switch (answer.getKindCase()) {
-                    case SOURCE -> writers.put(answer.getSource().getTaskId(), writer(answer.getSource()));
+            Iterator<ReadLogsResponse> responses = ClientCalls.blockingServerStreamingCall(request.control(),
+                    ControlGrpc.getReadLogsMethod(), CallOptions.DEFAULT, logsRequest);
+            while (responses.hasNext()) {
+                ReadLogsResponse response = responses.next();
+                switch (response.getKindCase()) {
+                    case SOURCE -> sourceDetailsByTask.put(response.getSource().getTaskId(), sourceDetails(response.getSource()));
                     case LOG -> {
-                        for (LogLine line : answer.getLog().getLog().getLinesList()) {
-                            if (style.has(line)) {
-                                sink.write(frame(line, writers.getOrDefault(answer.getLog().getTaskId(), ""), style));
+                        for (LogLine line : response.getLog().getLog().getLinesList()) {
+                            if (options.includes(line)) {
+                                sink.write(frame(line, sourceDetailsByTask.getOrDefault(response.getLog().getTaskId(), ""), options));
                             }
                         }
                     }
                     case TROUBLE -> {
                         // When following, the missing logs may still arrive.
-                        if (!wanted.getRange().getFollow()) {
-                            troubles.add(answer.getTrouble());
+                        if (!logsRequest.getRange().getFollow()) {
+                            errors.add(response.getTrouble());
                         }
                     }
                     case KIND_NOT_SET -> {
@@ -117,48 +117,48 @@ final class LogEndpoints {
                 }
             }
         } catch (StatusRuntimeException e) {
-            troubles.add(String.valueOf(e.getStatus().getDescription()));
+            errors.add(String.valueOf(e.getStatus().getDescription()));
         }
         // Clients stop reading at an error frame, so it comes after the lines of all other nodes.
-        if (!troubles.isEmpty() && !style.terminal) {
-            sink.write(frame(TROUBLE, String.join("; ", troubles).getBytes(StandardCharsets.UTF_8)));
+        if (!errors.isEmpty() && !options.tty) {
+            sink.write(frame(SYSTEM_ERROR, String.join("; ", errors).getBytes(StandardCharsets.UTF_8)));
         }
     }
 
-    private static String writer(LogSource source) {
+    private static String sourceDetails(LogSource source) {
         return "com.docker.swarm.node.id=" + source.getNodeId()
                 + ",com.docker.swarm.service.id=" + source.getServiceId()
                 + ",com.docker.swarm.task.id=" + source.getTaskId();
     }
 
-    private static byte[] frame(LogLine line, String writer, Style style) {
+    private static byte[] frame(LogLine line, String sourceDetails, LogOptions options) {
         byte[] text = line.getText().toByteArray();
-        String time = style.timestamps
-                ? TIME.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())) + ' '
+        String time = options.timestamps
+                ? TIME_FORMAT.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())) + ' '
                 : "";
-        String details = style.details ? details(line, writer) + ' ' : "";
-        byte[] start = (time + details).getBytes(StandardCharsets.UTF_8);
-        byte[] whole = ByteBuffer.allocate(start.length + text.length).put(start).put(text).array();
-        return style.terminal ? whole : frame(line.getErrorOutput() ? ERROR_OUTPUT : OUTPUT, whole);
+        String details = options.details ? details(line, sourceDetails) + ' ' : "";
+        byte[] prefix = (time + details).getBytes(StandardCharsets.UTF_8);
+        byte[] payload = ByteBuffer.allocate(prefix.length + text.length).put(prefix).put(text).array();
+        return options.tty ? payload : frame(line.getErrorOutput() ? STDERR : STDOUT, payload);
     }
 
     /** Formats the details sorted by key, as clients expect them. */
-    private static String details(LogLine line, String writer) {
+    private static String details(LogLine line, String sourceDetails) {
         Map<String, String> all = new TreeMap<>();
         for (Label detail : line.getDetailsList()) {
-            all.put(encoded(detail.getKey()), encoded(detail.getValue()));
+            all.put(urlEncode(detail.getKey()), urlEncode(detail.getValue()));
         }
-        String own = all.entrySet().stream().map(entry -> entry.getKey() + '=' + entry.getValue())
+        String lineDetails = all.entrySet().stream().map(entry -> entry.getKey() + '=' + entry.getValue())
                 .collect(Collectors.joining(","));
-        return own.isEmpty() ? writer : own + ',' + writer;
+        return lineDetails.isEmpty() ? sourceDetails : lineDetails + ',' + sourceDetails;
     }
 
-    private static String encoded(String text) {
+    private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 
     private static byte[] frame(byte kind, byte[] payload) {
-        return ByteBuffer.allocate(FRAME_HEADER + payload.length).put(kind).put(new byte[3]).putInt(payload.length)
+        return ByteBuffer.allocate(FRAME_HEADER_BYTES + payload.length).put(kind).put(new byte[3]).putInt(payload.length)
                 .put(payload).array();
     }
 }

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
  */
 final class LongPoll {
 
-    private static final Duration LONGEST = Duration.ofSeconds(1);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
     /**
      * Any index will do: the client has just read the service from this manager, and a quorum confirmed the manager's
@@ -30,13 +30,13 @@ final class LongPoll {
     private LongPoll() {}
 
     /** Builds the current response. */
-    interface Look {
-        DockerResponse now(Consistency consistency) throws DockerApiException;
+    interface ResponseSupplier {
+        DockerResponse get(Consistency consistency) throws DockerApiException;
     }
 
-    static DockerResponse of(DockerRequest request, String service, Look look) throws DockerApiException {
-        if (request.lastShown().isNothing()) {
-            return shown(request, look);
+    static DockerResponse respond(DockerRequest request, String service, ResponseSupplier supplier) throws DockerApiException {
+        if (request.pollState().isFirstPoll()) {
+            return respondNow(request, supplier);
         }
         BlockingClientCall<WatchServiceRequest, ServiceProgress> watch =
                 ClientCalls.blockingV2ServerStreamingCall(request.control(), ControlGrpc.getWatchServiceMethod(),
@@ -44,12 +44,12 @@ final class LongPoll {
                         WatchServiceRequest.newBuilder().setService(service).setMinIndex(ANY_INDEX).build());
         try {
             // The first message is the current status. Any later message signals a change since the read below.
-            long index = watch.read(LONGEST.toMillis(), TimeUnit.MILLISECONDS).getIndex();
+            long index = watch.read(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS).getIndex();
             // A stale read is enough: the local state is at least as new as the message just received.
-            DockerResponse now = request.lastShown().tasks.of(List.of(index, request.query()),
-                    () -> look.now(Consistency.CONSISTENCY_STALE));
-            if (!request.lastShown().isStill(now) || !isFollowed(watch)) {
-                return now;
+            DockerResponse response = request.pollState().tasksCache.get(List.of(index, request.query()),
+                    () -> supplier.get(Consistency.CONSISTENCY_STALE));
+            if (!request.pollState().recordAndCheckUnchanged(response) || !awaitChange(watch)) {
+                return response;
             }
         } catch (TimeoutException | StatusException e) {
             // Changes cannot be watched, so respond immediately.
@@ -58,20 +58,20 @@ final class LongPoll {
         } finally {
             watch.cancel("answered", null);
         }
-        return shown(request, look);
+        return respondNow(request, supplier);
     }
 
-    private static DockerResponse shown(DockerRequest request, Look look) throws DockerApiException {
-        DockerResponse now = look.now(Consistency.CONSISTENCY_LINEARIZABLE);
-        boolean _ = request.lastShown().isStill(now);
-        return now;
+    private static DockerResponse respondNow(DockerRequest request, ResponseSupplier supplier) throws DockerApiException {
+        DockerResponse response = supplier.get(Consistency.CONSISTENCY_LINEARIZABLE);
+        boolean _ = request.pollState().recordAndCheckUnchanged(response);
+        return response;
     }
 
     /** True if the watch reports a change before the timeout. */
-    private static boolean isFollowed(BlockingClientCall<WatchServiceRequest, ServiceProgress> watch)
+    private static boolean awaitChange(BlockingClientCall<WatchServiceRequest, ServiceProgress> watch)
             throws StatusException, InterruptedException {
         try {
-            ServiceProgress _ = watch.read(LONGEST.toMillis(), TimeUnit.MILLISECONDS);
+            ServiceProgress _ = watch.read(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException e) {
             return false;

@@ -29,14 +29,14 @@ import java.util.function.Predicate;
 /** The endpoints for {@code docker network}, for overlay networks only. */
 final class NetworkEndpoints {
 
-    private final RequestIdFactory requests;
+    private final RequestIdFactory requestIds;
 
-    NetworkEndpoints(RequestIdFactory requests) {
-        this.requests = requests;
+    NetworkEndpoints(RequestIdFactory requestIds) {
+        this.requestIds = requestIds;
     }
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "networks", NetworkEndpoints::list)
+    void addTo(DockerRouter router) {
+        router.add("GET", "networks", NetworkEndpoints::list)
                 .add("POST", "networks/create", this::create)
                 .add("GET", "networks/*", NetworkEndpoints::inspect)
                 .add("DELETE", "networks/*", this::remove);
@@ -57,10 +57,10 @@ final class NetworkEndpoints {
                 ListNetworksRequest.getDefaultInstance()).getNetworksList()) {
             NamedObject network = view.getNetwork();
             if (ids.test(network.getId()) && names.test(network.getName())
-                    && filters.fitLabelsExactly("label", network.getLabelsList())
-                    && filters.fit("driver", NetworkDocument.DRIVER::equals)
-                    && filters.fit("scope", NetworkDocument.SCOPE::equals)
-                    && filters.fit("type", "custom"::equals)
+                    && filters.matchesLabelsExactly("label", network.getLabelsList())
+                    && filters.matches("driver", NetworkDocument.DRIVER::equals)
+                    && filters.matches("scope", NetworkDocument.SCOPE::equals)
+                    && filters.matches("type", "custom"::equals)
                     && dangling.map(unused -> unused == (view.getServicesCount() == 0)).orElse(true)) {
                 documents.add(NetworkDocument.of(view, false));
             }
@@ -91,12 +91,12 @@ final class NetworkEndpoints {
         }
         return DockerResponse.json(NetworkDocument.of(request.call(ControlGrpc.getListNetworksMethod(),
                 ListNetworksRequest.newBuilder().addNetworks(request.id()).build()).getNetworks(0),
-                request.asksFor("verbose")));
+                request.isTrue("verbose")));
     }
 
     private DockerResponse create(DockerRequest request) throws DockerApiException, InvalidFieldException {
         JsonObjectReader fields = request.fields();
-        String driver = fields.text("Driver");
+        String driver = fields.string("Driver");
         if (!Set.of("", NetworkDocument.DRIVER).contains(driver)) {
             throw new DockerApiException(400, "network driver " + driver
                     + ": networks that all nodes are in have the driver overlay; others are made at a node's engine");
@@ -108,8 +108,8 @@ final class NetworkEndpoints {
         List<String> warnings = new ArrayList<>(ignoredOptions(fields));
         List<JsonObjectReader> ranges = new ArrayList<>();
         for (JsonObjectReader range : fields.object("IPAM").objects("Config")) {
-            if (range.text("Subnet").contains(":")) {
-                warnings.add("the IPv6 subnet " + range.text("Subnet") + " is ignored: networks have only IPv4");
+            if (range.string("Subnet").contains(":")) {
+                warnings.add("the IPv6 subnet " + range.string("Subnet") + " is ignored: networks have only IPv4");
             } else {
                 ranges.add(range);
             }
@@ -122,13 +122,13 @@ final class NetworkEndpoints {
                 .setAttachable(fields.isTrue("Attachable"))
                 .addAllOptions(fields.labels("Options"));
         if (!ranges.isEmpty()) {
-            network.setSubnet(ranges.getFirst().text("Subnet"));
-            addressing(ranges.getFirst()).ifPresent(network::setSentAddressing);
+            network.setSubnet(ranges.getFirst().string("Subnet"));
+            parseAddressing(ranges.getFirst()).ifPresent(network::setSentAddressing);
         }
         CreateNetworkResponse created = request.call(ControlGrpc.getCreateNetworkMethod(),
                 CreateNetworkRequest.newBuilder()
-                        .setRequest(requests.id())
-                        .setName(fields.text("Name"))
+                        .setRequest(requestIds.next())
+                        .setName(fields.string("Name"))
                         .addAllLabels(fields.labels("Labels"))
                         .setNetwork(network)
                         .build());
@@ -141,10 +141,10 @@ final class NetworkEndpoints {
      * Validates settings that are stored only to be returned. Clients fail to read a network list in which one of them
      * is not a valid address.
      */
-    private static Optional<SentAddressing> addressing(JsonObjectReader range) throws DockerApiException, InvalidFieldException {
+    private static Optional<SentAddressing> parseAddressing(JsonObjectReader range) throws DockerApiException, InvalidFieldException {
         SentAddressing sent = SentAddressing.newBuilder()
-                .setGateway(range.text("Gateway"))
-                .setIpRange(range.text("IPRange"))
+                .setGateway(range.string("Gateway"))
+                .setIpRange(range.string("IPRange"))
                 .addAllAuxiliaryAddresses(range.labels("AuxiliaryAddresses"))
                 .build();
         if (!sent.getGateway().isEmpty()) {
@@ -161,11 +161,11 @@ final class NetworkEndpoints {
 
     private static void requireInSubnet(JsonObjectReader range, String field, String value, String prefix)
             throws DockerApiException, InvalidFieldException {
-        Optional<AddressRange> subnet = AddressRange.parse(range.text("Subnet"));
+        Optional<AddressRange> subnet = AddressRange.parse(range.string("Subnet"));
         Optional<AddressRange> part = AddressRange.parse(value + prefix)
                 .filter(parsed -> parsed.toString().equals(value + prefix));
         if (subnet.isEmpty() || part.isEmpty() || !subnet.get().contains(part.get())) {
-            throw new DockerApiException(400, "IPAM.Config." + field + ": " + SpecValidation.quoted(value)
+            throw new DockerApiException(400, "IPAM.Config." + field + ": " + SpecValidation.quote(value)
                     + " is no part of the subnet: give a Subnet that contains it, or leave it out");
         }
     }
@@ -175,14 +175,14 @@ final class NetworkEndpoints {
         if (fields.isTrue("EnableIPv6")) {
             warnings.add("EnableIPv6 is ignored: networks have only IPv4");
         }
-        if (!Set.of("", "default").contains(fields.object("IPAM").text("Driver"))) {
+        if (!Set.of("", "default").contains(fields.object("IPAM").string("Driver"))) {
             warnings.add("IPAM.Driver is ignored: the managers assign all addresses");
         }
         for (JsonObjectReader range : fields.object("IPAM").objects("Config")) {
-            if (!range.text("Gateway").isEmpty()) {
+            if (!range.string("Gateway").isEmpty()) {
                 warnings.add("Gateway is ignored: each node has a gateway of its own");
             }
-            if (!range.text("IPRange").isEmpty()) {
+            if (!range.string("IPRange").isEmpty()) {
                 warnings.add("IPRange is ignored: tasks get addresses from the whole subnet");
             }
             if (!range.labels("AuxiliaryAddresses").isEmpty()) {
@@ -194,12 +194,12 @@ final class NetworkEndpoints {
 
     private DockerResponse remove(DockerRequest request) throws DockerApiException {
         request.call(ControlGrpc.getRemoveNetworkMethod(),
-                RemoveNetworkRequest.newBuilder().setRequest(requests.id()).setNetwork(request.id()).build());
-        return DockerResponse.nothing(204);
+                RemoveNetworkRequest.newBuilder().setRequest(requestIds.next()).setNetwork(request.id()).build());
+        return DockerResponse.empty(204);
     }
 
     /** Renders a network as it appears in a task's network attachments. */
-    static TemplateObject attached(NamedObject network) {
+    static TemplateObject attachmentDocument(NamedObject network) {
         Map<String, Object> labels = new LinkedHashMap<>();
         network.getLabelsList().forEach(label -> labels.put(label.getKey(), label.getValue()));
         return new TemplateObject()

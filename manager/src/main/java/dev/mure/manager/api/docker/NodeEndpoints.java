@@ -22,41 +22,41 @@ import java.util.stream.Stream;
 /** The endpoints for {@code docker node}. */
 final class NodeEndpoints {
 
-    private final RequestIdFactory requests;
+    private final RequestIdFactory requestIds;
     /** Shared, because all clients that wait for a service request the same list. */
-    private final ResponseCache listed = new ResponseCache();
+    private final ResponseCache listCache = new ResponseCache();
 
-    NodeEndpoints(RequestIdFactory requests) {
-        this.requests = requests;
+    NodeEndpoints(RequestIdFactory requestIds) {
+        this.requestIds = requestIds;
     }
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "nodes", this::list)
+    void addTo(DockerRouter router) {
+        router.add("GET", "nodes", this::list)
                 .add("GET", "nodes/*", NodeEndpoints::inspect)
                 .add("POST", "nodes/*/update", this::update)
                 .add("DELETE", "nodes/*", this::remove);
     }
 
-    static List<NodeView> all(DockerRequest request) throws DockerApiException {
+    static List<NodeView> listAll(DockerRequest request) throws DockerApiException {
         return request.call(ControlGrpc.getListNodesMethod(), ListNodesRequest.getDefaultInstance()).getNodesList();
     }
 
     private DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters = request.filters("id", "name", "label", "node.label", "role", "membership");
-        filters.requireWords("role", "worker", "manager");
-        filters.requireWords("membership", "accepted", "pending");
-        List<NodeView> nodes = all(request);
-        return listed.of(List.of(filters, nodes), () -> list(nodes, filters));
+        filters.requireOneOf("role", "worker", "manager");
+        filters.requireOneOf("membership", "accepted", "pending");
+        List<NodeView> nodes = listAll(request);
+        return listCache.get(List.of(filters, nodes), () -> list(nodes, filters));
     }
 
     private static DockerResponse list(List<NodeView> nodes, ListFilters filters) {
         List<Object> documents = new ArrayList<>();
         for (NodeView view : nodes) {
             Node node = view.getNode();
-            if (filters.fit("id", node.getId()::startsWith) && filters.fit("name", node.getName()::startsWith)
-                    && filters.fitLabels("node.label", node.getLabelsList())
-                    && filters.fitLabels("label", node.getDescription().getEngineLabelsList())
-                    && filters.fitWord("role", role(node)) && filters.fitWord("membership", "accepted")) {
+            if (filters.matches("id", node.getId()::startsWith) && filters.matches("name", node.getName()::startsWith)
+                    && filters.matchesLabels("node.label", node.getLabelsList())
+                    && filters.matchesLabels("label", node.getDescription().getEngineLabelsList())
+                    && filters.matchesIgnoreCase("role", role(node)) && filters.matchesIgnoreCase("membership", "accepted")) {
                 documents.add(document(view));
             }
         }
@@ -97,43 +97,43 @@ final class NodeEndpoints {
     }
 
     private static NodeView find(DockerRequest request) throws DockerApiException {
-        List<NodeView> all = all(request);
-        String word = request.id();
-        List<NodeView> meant = Stream.<Predicate<Node>>of(
-                node -> node.getId().equals(word),
-                node -> node.getName().equalsIgnoreCase(word),
-                node -> node.getId().startsWith(word))
-                .map(test -> all.stream().filter(view -> test.test(view.getNode())).toList())
+        List<NodeView> all = listAll(request);
+        String reference = request.id();
+        List<NodeView> matches = Stream.<Predicate<Node>>of(
+                node -> node.getId().equals(reference),
+                node -> node.getName().equalsIgnoreCase(reference),
+                node -> node.getId().startsWith(reference))
+                .map(matcher -> all.stream().filter(view -> matcher.test(view.getNode())).toList())
                 .filter(found -> !found.isEmpty())
                 .findFirst()
-                .orElseThrow(() -> new DockerApiException(404, "node " + word + " not found"));
-        if (meant.size() > 1) {
-            throw new DockerApiException(400, "node " + word + " is ambiguous (" + meant.size() + " matches found)");
+                .orElseThrow(() -> new DockerApiException(404, "node " + reference + " not found"));
+        if (matches.size() > 1) {
+            throw new DockerApiException(400, "node " + reference + " is ambiguous (" + matches.size() + " matches found)");
         }
-        return meant.getFirst();
+        return matches.getFirst();
     }
 
     /** The request has the node's complete spec, whereas the Control API takes only the changes. */
     private DockerResponse update(DockerRequest request) throws DockerApiException, InvalidFieldException {
         long version = request.version("node");
-        JsonObjectReader wanted = request.fields();
+        JsonObjectReader spec = request.fields();
         Node node = find(request).getNode();
-        DesiredLabels labels = new DesiredLabels(wanted.labels("Labels"));
+        DesiredLabels labels = new DesiredLabels(spec.labels("Labels"));
         UpdateNodeRequest.Builder update = UpdateNodeRequest.newBuilder()
-                .setRequest(requests.id())
+                .setRequest(requestIds.next())
                 .setNode(node.getId())
                 .setSpecVersion(version)
                 .addAllAddLabels(labels.added(node.getLabelsList()))
                 .addAllRemoveLabels(labels.removed(node.getLabelsList()));
-        String availability = wanted.text("Availability");
+        String availability = spec.string("Availability");
         if (!availability.isEmpty()) {
             update.setAvailability(Stream.of(Node.Availability.ACTIVE, Node.Availability.PAUSE, Node.Availability.DRAIN)
-                    .filter(one -> DockerText.of(one).equals(availability))
+                    .filter(candidate -> DockerText.of(candidate).equals(availability))
                     .findFirst()
                     .orElseThrow(() -> new DockerApiException(400, "invalid availability \"" + availability
                             + "\": expected active, pause or drain")));
         }
-        String role = wanted.text("Role");
+        String role = spec.string("Role");
         if (!role.isEmpty() && !role.equals(role(node))) {
             update.setRole(switch (role) {
                 case "manager" -> CertificateRole.CERTIFICATE_ROLE_MANAGER;
@@ -142,15 +142,15 @@ final class NodeEndpoints {
             });
         }
         request.call(ControlGrpc.getUpdateNodeMethod(), update.build());
-        return DockerResponse.nothing(200);
+        return DockerResponse.empty(200);
     }
 
     private DockerResponse remove(DockerRequest request) throws DockerApiException {
         request.call(ControlGrpc.getRemoveNodeMethod(), RemoveNodeRequest.newBuilder()
-                .setRequest(requests.id())
+                .setRequest(requestIds.next())
                 .setNode(request.id())
-                .setForce(request.asksFor("force"))
+                .setForce(request.isTrue("force"))
                 .build());
-        return DockerResponse.nothing(200);
+        return DockerResponse.empty(200);
     }
 }

@@ -9,17 +9,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PollState {
 
-    final ResponseCache service = new ResponseCache();
-    final ResponseCache tasks = new ResponseCache();
+    final ResponseCache serviceCache = new ResponseCache();
+    final ResponseCache tasksCache = new ResponseCache();
 
-    private final AtomicReference<@Nullable DockerResponse> told = new AtomicReference<>();
+    private final AtomicReference<@Nullable DockerResponse> lastResponse = new AtomicReference<>();
 
     /** Records a task list response. Returns true if it equals the previous one. */
-    boolean isStill(DockerResponse now) {
-        return now.equals(told.getAndSet(now));
+    boolean recordAndCheckUnchanged(DockerResponse response) {
+        return response.equals(lastResponse.getAndSet(response));
     }
 
-    boolean isNothing() {
-        return told.get() == null;
+    boolean isFirstPoll() {
+        return lastResponse.get() == null;
     }
 }

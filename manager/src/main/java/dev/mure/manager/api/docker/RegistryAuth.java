@@ -18,19 +18,19 @@ final class RegistryAuth {
         if (request.registryLogin().isEmpty()) {
             return Optional.empty();
         }
-        JsonObjectReader fields = new JsonObjectReader(DockerRequest.object(decoded(request.registryLogin()), "X-Registry-Auth header"));
+        JsonObjectReader fields = new JsonObjectReader(DockerRequest.parseObject(decode(request.registryLogin()), "X-Registry-Auth header"));
         RegistryLogin login = RegistryLogin.newBuilder()
                 .setRegistry(ImageName.parse(image).registry())
-                .setUsername(fields.text("username"))
-                .setPassword(fields.text("password"))
-                .setIdentityToken(fields.text("identitytoken"))
+                .setUsername(fields.string("username"))
+                .setPassword(fields.string("password"))
+                .setIdentityToken(fields.string("identitytoken"))
                 .build();
         return login.getPassword().isEmpty() && login.getIdentityToken().isEmpty()
                 ? Optional.empty()
                 : Optional.of(login);
     }
 
-    private static String decoded(String header) throws DockerApiException {
+    private static String decode(String header) throws DockerApiException {
         try {
             // Some clients use the standard Base64 alphabet instead of the URL-safe one.
             return new String(Base64.getUrlDecoder().decode(header.replace('+', '-').replace('/', '_')),

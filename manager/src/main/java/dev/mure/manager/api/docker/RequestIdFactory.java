@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
  */
 record RequestIdFactory(RandomGenerator random) {
 
-    RequestId id() {
+    RequestId next() {
         return RequestId.newBuilder().setId(RandomId.next(random)).build();
     }
 }

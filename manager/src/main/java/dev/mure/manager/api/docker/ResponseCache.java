@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseCache {
 
-    private final AtomicReference<@Nullable Made> last = new AtomicReference<>();
+    private final AtomicReference<@Nullable Entry> last = new AtomicReference<>();
 
-    private record Made(Object source, DockerResponse answer) {}
+    private record Entry(Object key, DockerResponse response) {}
 
     /** Renders a response that can be sent many times. */
-    interface Rendering {
-        DockerResponse make() throws DockerApiException;
+    interface Renderer {
+        DockerResponse render() throws DockerApiException;
     }
 
     /**
@@ -23,12 +23,12 @@ final class ResponseCache {
      *
      * @param key all inputs that the response depends on
      */
-    DockerResponse of(Object source, Rendering rendering) throws DockerApiException {
-        Made made = last.get();
-        if (made == null || !made.source.equals(source)) {
-            made = new Made(source, rendering.make());
-            last.set(made);
+    DockerResponse get(Object key, Renderer renderer) throws DockerApiException {
+        Entry entry = last.get();
+        if (entry == null || !entry.key.equals(key)) {
+            entry = new Entry(key, renderer.render());
+            last.set(entry);
         }
-        return made.answer;
+        return entry.response;
     }
 }

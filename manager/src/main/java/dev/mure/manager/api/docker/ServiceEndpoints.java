@@ -35,14 +35,14 @@ final class ServiceEndpoints {
 
     private static final int PLATFORMS_LEVEL = 10;
 
-    private final RequestIdFactory requests;
+    private final RequestIdFactory requestIds;
 
-    ServiceEndpoints(RequestIdFactory requests) {
-        this.requests = requests;
+    ServiceEndpoints(RequestIdFactory requestIds) {
+        this.requestIds = requestIds;
     }
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "services", ServiceEndpoints::list)
+    void addTo(DockerRouter router) {
+        router.add("GET", "services", ServiceEndpoints::list)
                 .add("POST", "services/create", this::create)
                 .add("GET", "services/*", ServiceEndpoints::inspect)
                 .add("POST", "services/*/update", this::update)
@@ -61,9 +61,9 @@ final class ServiceEndpoints {
         IngressAddresses ingress = IngressAddresses.of(request, services);
         List<Object> documents = new ArrayList<>();
         for (ServiceView service : services) {
-            if (filters.fit("mode", mode(service)::equals) && filters.fit("runtime", "container"::equals)) {
+            if (filters.matches("mode", mode(service)::equals) && filters.matches("runtime", "container"::equals)) {
                 TemplateObject document = ingress.addTo(ServiceJson.of(service, networks, false), service);
-                documents.add(request.asksFor("status") ? withStatus(document, service) : document);
+                documents.add(request.isTrue("status") ? withStatus(document, service) : document);
             }
         }
         return DockerResponse.json(documents);
@@ -98,69 +98,69 @@ final class ServiceEndpoints {
         ServiceView service = find(request);
         List<NetworkView> networks = networks(request, List.of(service));
         IngressAddresses ingress = IngressAddresses.of(request, List.of(service));
-        boolean insertDefaults = request.asksFor("insertDefaults");
-        return request.lastShown().service.of(
+        boolean insertDefaults = request.isTrue("insertDefaults");
+        return request.pollState().serviceCache.get(
                 List.of(service, EndpointDocument.virtualIps(service.getId(), networks), ingress.virtualIp(service),
                         insertDefaults),
                 () -> DockerResponse.json(ingress.addTo(ServiceJson.of(service, networks, insertDefaults), service)));
     }
 
     /** Returns the differences between the request body and the spec that is forwarded for it. */
-    private static SentSpec sent(DockerRequest request, ServiceSpec spec, int slots)
+    private static SentSpec sentSpec(DockerRequest request, ServiceSpec spec, int slots)
             throws DockerApiException, InvalidFieldException {
         return SentSpec.newBuilder()
-                .addAllFields(SpecJson.of(spec, slots).differencesOf(SpecJson.sent(request.fields().json())))
+                .addAllFields(SpecJson.of(spec, slots).diff(SpecJson.fromRequest(request.fields().json())))
                 .build();
     }
 
     private DockerResponse create(DockerRequest request) throws DockerApiException, InvalidFieldException {
-        SpecReader.Read read = SpecReader.service(request.fields().json());
-        ServiceSpec.Builder spec = knownToAllManagers(request, read.spec()).toBuilder();
+        SpecReader.Result parsed = SpecReader.readService(request.fields().json());
+        ServiceSpec.Builder spec = withoutUnsupportedPlatforms(request, parsed.spec()).toBuilder();
         if (spec.getName().isEmpty()) {
-            spec.setName(RandomName.make(requests.random()));
+            spec.setName(RandomName.generate(requestIds.random()));
         }
-        DefaultNetwork missing = missingNetwork(request, read.spec());
+        DefaultNetwork missing = missingNetwork(request, parsed.spec());
         TaggedImage image = TaggedImage.of(spec.getTask().getContainer().getImage());
         spec.getTaskBuilder().getContainerBuilder().setImage(image.name());
-        CreateServiceRequest.Builder creation = CreateServiceRequest.newBuilder()
-                .setRequest(requests.id())
-                .setSpec(missing.without(spec.build()))
+        CreateServiceRequest.Builder create = CreateServiceRequest.newBuilder()
+                .setRequest(requestIds.next())
+                .setSpec(missing.removeFrom(spec.build()))
                 .setImageChoice(image.choice())
                 .setImageDigest(image.digest())
                 .setRefreshImage(image.isBare());
-        creation.setSent(sent(request, creation.getSpec(), 0));
-        RegistryAuth.of(request, image.name()).ifPresent(creation::setRegistryLogin);
-        CreateServiceResponse created = request.call(ControlGrpc.getCreateServiceMethod(), creation.build());
+        create.setSent(sentSpec(request, create.getSpec(), 0));
+        RegistryAuth.of(request, image.name()).ifPresent(create::setRegistryLogin);
+        CreateServiceResponse created = request.call(ControlGrpc.getCreateServiceMethod(), create.build());
         return DockerResponse.json(201, new TemplateObject()
                 .put("ID", created.getId())
-                .put("Warnings", warnings(read, missing, created.getWarningsList())));
+                .put("Warnings", warnings(parsed, missing, created.getWarningsList())));
     }
 
     /**
      * Drops the platforms if a manager is too old for them. The Docker client adds the image's platforms automatically,
      * and an older leader would reject the spec.
      */
-    private static ServiceSpec knownToAllManagers(DockerRequest request, ServiceSpec spec) throws DockerApiException {
-        if (spec.getTask().getPlacement().getPlatformsCount() == 0 || NodeEndpoints.all(request).stream()
+    private static ServiceSpec withoutUnsupportedPlatforms(DockerRequest request, ServiceSpec spec) throws DockerApiException {
+        if (spec.getTask().getPlacement().getPlatformsCount() == 0 || NodeEndpoints.listAll(request).stream()
                 .map(NodeView::getNode)
                 .noneMatch(node -> node.hasManager() && node.getManager().getFeatureLevel() < PLATFORMS_LEVEL)) {
             return spec;
         }
-        ServiceSpec.Builder older = spec.toBuilder();
-        older.getTaskBuilder().getPlacementBuilder().clearPlatforms();
-        return older.build();
+        ServiceSpec.Builder compatible = spec.toBuilder();
+        compatible.getTaskBuilder().getPlacementBuilder().clearPlatforms();
+        return compatible.build();
     }
 
     private static DefaultNetwork missingNetwork(DockerRequest request, ServiceSpec spec) throws DockerApiException {
         DefaultNetwork network = DefaultNetwork.of(spec);
         return network.name().isEmpty()
                 ? network
-                : network.ifMissingOn(NodeEndpoints.all(request).stream().map(NodeView::getNode).toList());
+                : network.ifUnsupportedOn(NodeEndpoints.listAll(request).stream().map(NodeView::getNode).toList());
     }
 
-    private static List<Object> warnings(SpecReader.Read read, DefaultNetwork missing, List<String> warnings) {
+    private static List<Object> warnings(SpecReader.Result parsed, DefaultNetwork missing, List<String> warnings) {
         return Stream
-                .of(read.unknown().stream().map(field -> field + " has no effect here"), missing.warning().stream(),
+                .of(parsed.unknown().stream().map(field -> field + " has no effect here"), missing.warning().stream(),
                         warnings.stream())
                 .flatMap(lines -> lines)
                 .map(Object.class::cast)
@@ -171,39 +171,39 @@ final class ServiceEndpoints {
         long version = request.version("service");
         if (request.query().getOrDefault("rollback", "").equals("previous")) {
             request.call(ControlGrpc.getRollbackServiceMethod(), RollbackServiceRequest.newBuilder()
-                    .setRequest(requests.id())
+                    .setRequest(requestIds.next())
                     .setService(request.id())
                     .setSpecVersion(version)
                     .build());
             return DockerResponse.json(new TemplateObject().put("Warnings", null));
         }
-        SpecReader.Read read = SpecReader.service(request.fields().json());
+        SpecReader.Result parsed = SpecReader.readService(request.fields().json());
         ServiceView service = find(request);
-        ServiceSpec stored = PortScopeLabels.without(service.getSpec());
-        DefaultNetwork missing = missingNetwork(request, read.spec());
-        ServiceSpec spec = RoundTrip.returned(stored, RoundTrip.shown(stored, service.getDesiredTasks()),
-                missing.without(read.spec()));
-        TaggedImage image = TaggedImage.inPlaceOf(stored.getTask().getContainer().getImage(),
+        ServiceSpec stored = PortScopeLabels.unapply(service.getSpec());
+        DefaultNetwork missing = missingNetwork(request, parsed.spec());
+        ServiceSpec spec = RoundTrip.fromDocker(stored, RoundTrip.toDocker(stored, service.getDesiredTasks()),
+                missing.removeFrom(parsed.spec()));
+        TaggedImage image = TaggedImage.forUpdate(stored.getTask().getContainer().getImage(),
                 spec.getTask().getContainer().getImage());
-        ServiceSpec.Builder named = knownToAllManagers(request, spec).toBuilder();
-        named.getTaskBuilder().getContainerBuilder().setImage(image.name());
+        ServiceSpec.Builder newSpec = withoutUnsupportedPlatforms(request, spec).toBuilder();
+        newSpec.getTaskBuilder().getContainerBuilder().setImage(image.name());
         UpdateServiceRequest.Builder update = UpdateServiceRequest.newBuilder()
-                .setRequest(requests.id())
+                .setRequest(requestIds.next())
                 .setService(service.getId())
                 .setSpecVersion(version)
-                .setSpec(named)
+                .setSpec(newSpec)
                 .setImageChoice(image.choice())
                 .setImageDigest(image.digest())
                 .setRefreshImage(image.isBare());
-        update.setSent(sent(request, update.getSpec(), service.getDesiredTasks()));
+        update.setSent(sentSpec(request, update.getSpec(), service.getDesiredTasks()));
         RegistryAuth.of(request, image.name()).ifPresent(update::setRegistryLogin);
-        return DockerResponse.json(new TemplateObject().put("Warnings", warnings(read, missing,
+        return DockerResponse.json(new TemplateObject().put("Warnings", warnings(parsed, missing,
                 request.call(ControlGrpc.getUpdateServiceMethod(), update.build()).getWarningsList())));
     }
 
     private DockerResponse remove(DockerRequest request) throws DockerApiException {
         request.call(ControlGrpc.getRemoveServiceMethod(),
-                RemoveServiceRequest.newBuilder().setRequest(requests.id()).setService(request.id()).build());
-        return DockerResponse.nothing(200);
+                RemoveServiceRequest.newBuilder().setRequest(requestIds.next()).setService(request.id()).build());
+        return DockerResponse.empty(200);
     }
 }

@@ -23,21 +23,21 @@ final class ServiceJson {
 
     static TemplateObject of(ServiceView service, List<NetworkView> networks, boolean insertDefaults) {
         int slots = service.getDesiredTasks();
-        ServiceView.Builder shown = service.toBuilder().setSpec(RoundTrip.shown(service.getSpec(), slots));
+        ServiceView.Builder shown = service.toBuilder().setSpec(RoundTrip.toDocker(service.getSpec(), slots));
         updateStatus(service).ifPresentOrElse(shown::setRollout, shown::clearRollout);
         TemplateObject document = ServiceDocument.of(shown.build(), networks);
         DockerServiceView docker = service.getDocker();
         SpecJson spec = spec(docker.getCurrent(), slots, insertDefaults);
-        Map<String, @Nullable Object> tree = spec.tree();
+        Map<String, @Nullable Object> tree = spec.toTree();
         document.put("Spec", tree);
         if (docker.hasPrevious()) {
-            document.put("PreviousSpec", spec(docker.getPrevious(), slots, false).tree());
+            document.put("PreviousSpec", spec(docker.getPrevious(), slots, false).toTree());
         }
         TemplateObject endpoint = document.object("Endpoint");
-        if (endpoint.shown().size() == 1) {
+        if (endpoint.jsonFields().size() == 1) {
             // Swarm fills in the endpoint's spec only when it allocates a port or an address.
             endpoint.put("Spec", Map.of());
-        } else if (endpoint.shown().containsKey("Ports")) {
+        } else if (endpoint.jsonFields().containsKey("Ports")) {
             endpoint.put("Spec", tree.get("EndpointSpec"))
                     .put("Ports", spec.publishedPorts(service.getSpec().getEndpoint().getPortsList()));
         }
@@ -52,7 +52,7 @@ final class ServiceJson {
 
     private static SpecJson spec(DockerSpec spec, int slots, boolean insertDefaults) {
         SpecJson complete = SpecJson.of(spec.getSpec(), slots);
-        SpecJson sent = complete.with(spec.getSentFieldsList(), spec.getImageDigest());
+        SpecJson sent = complete.withSentFields(spec.getSentFieldsList(), spec.getImageDigest());
         return insertDefaults ? sent.withDefaultsOf(complete) : sent;
     }
 
@@ -71,15 +71,15 @@ final class ServiceJson {
         // An update that arrives during a rollback and keeps its revision finishes the rollback's work.
         boolean updated = service.getDocker().getUpdatedLast();
         if (updated && state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            return Optional.of(renamed(rollout, RolloutState.ROLLOUT_STATE_UPDATING, "update in progress"));
+            return Optional.of(withState(rollout, RolloutState.ROLLOUT_STATE_UPDATING, "update in progress"));
         }
         if (updated && state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED) {
-            return Optional.of(renamed(rollout, RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"));
+            return Optional.of(withState(rollout, RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"));
         }
         return Optional.of(rollout);
     }
 
-    private static Rollout renamed(Rollout rollout, RolloutState state, String message) {
+    private static Rollout withState(Rollout rollout, RolloutState state, String message) {
         return rollout.toBuilder().setState(state).setMessage(message).clearFailure().build();
     }
 }

@@ -27,23 +27,23 @@ import java.util.Set;
  */
 final class SwarmEndpoints {
 
-    private final RequestIdFactory requests;
+    private final RequestIdFactory requestIds;
 
-    SwarmEndpoints(RequestIdFactory requests) {
-        this.requests = requests;
+    SwarmEndpoints(RequestIdFactory requestIds) {
+        this.requestIds = requestIds;
     }
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "swarm", SwarmEndpoints::inspect)
+    void addTo(DockerRouter router) {
+        router.add("GET", "swarm", SwarmEndpoints::inspect)
                 .add("POST", "swarm/update", this::update)
                 .add("GET", "swarm/unlockkey",
                         request -> DockerResponse.json(new TemplateObject().put("UnlockKey", unlockKey(request))));
         for (String command : List.of("init", "join", "leave")) {
-            routes.add("POST", "swarm/" + command, _ -> {
-                throw new DockerApiException(503, SwarmMembership.refusal(command));
+            router.add("POST", "swarm/" + command, _ -> {
+                throw new DockerApiException(503, SwarmMembership.rejectionMessage(command));
             });
         }
-        routes.add("POST", "swarm/unlock", _ -> {
+        router.add("POST", "swarm/unlock", _ -> {
             throw new DockerApiException(501, "this swarm is Mure's: use 'mure swarm unlock' on the node");
         });
     }
@@ -89,7 +89,7 @@ final class SwarmEndpoints {
                 .put("Version", new TemplateObject().put("Index", cluster.getMeta().getVersion()))
                 .put("CreatedAt", DockerText.of(cluster.getMeta().getCreatedAt()))
                 .put("UpdatedAt", DockerText.of(cluster.getMeta().getUpdatedAt()))
-                .put("Spec", SwarmSettings.into(new TemplateObject()
+                .put("Spec", SwarmSettings.mergeInto(new TemplateObject()
                         .put("Name", "default")
                         .put("Labels", new TemplateObject())
                         .put("Orchestration",
@@ -117,13 +117,13 @@ final class SwarmEndpoints {
         JsonObjectReader spec = request.fields();
         SwarmUpdate.Builder update = SwarmUpdate.newBuilder()
                 .setSentSettings(SwarmSettings.of(spec.json()))
-                .setRotateWorkerToken(request.asksFor("rotateWorkerToken"))
-                .setRotateManagerToken(request.asksFor("rotateManagerToken"))
-                .setRotateUnlockKey(request.asksFor("rotateManagerUnlockKey"));
+                .setRotateWorkerToken(request.isTrue("rotateWorkerToken"))
+                .setRotateManagerToken(request.isTrue("rotateManagerToken"))
+                .setRotateUnlockKey(request.isTrue("rotateManagerUnlockKey"));
         if (request.query().containsKey("version")) {
             update.setVersion(request.version("swarm"));
         }
-        if (!Set.of("", "default").contains(spec.text("Name"))) {
+        if (!Set.of("", "default").contains(spec.string("Name"))) {
             throw new DockerApiException(400, "swarm spec must be named \"default\"");
         }
         JsonObjectReader orchestration = spec.object("Orchestration");
@@ -131,15 +131,15 @@ final class SwarmEndpoints {
             update.setTaskHistoryLimit(
                     Math.clamp(orchestration.number("TaskHistoryRetentionLimit"), 0, Integer.MAX_VALUE));
         }
-        JsonObjectReader authority = spec.object("CAConfig");
-        if (!authority.objects("ExternalCAs").isEmpty() || !authority.text("SigningCACert").isEmpty()) {
+        JsonObjectReader caConfig = spec.object("CAConfig");
+        if (!caConfig.objects("ExternalCAs").isEmpty() || !caConfig.string("SigningCACert").isEmpty()) {
             throw new DockerApiException(501, "managers sign certificates themselves: for a root of your own use"
                     + " 'mure swarm ca --rotate --ca-cert FILE --ca-key FILE'");
         }
-        if (authority.number("ForceRotate") > 0) {
+        if (caConfig.number("ForceRotate") > 0) {
             throw new DockerApiException(501, "another root certificate: use 'mure swarm ca --rotate'");
         }
-        long lifetime = authority.number("NodeCertExpiry");
+        long lifetime = caConfig.number("NodeCertExpiry");
         if (lifetime > 0) {
             update.setCertificateLifetime(DockerText.of(java.time.Duration.ofNanos(lifetime)));
         }
@@ -147,7 +147,7 @@ final class SwarmEndpoints {
             update.setAutolock(spec.object("EncryptionConfig").isTrue("AutoLockManagers"));
         }
         request.call(ControlGrpc.getUpdateSwarmMethod(),
-                UpdateSwarmRequest.newBuilder().setRequest(requests.id()).setSwarmUpdate(update).build());
-        return DockerResponse.nothing(200);
+                UpdateSwarmRequest.newBuilder().setRequest(requestIds.next()).setSwarmUpdate(update).build());
+        return DockerResponse.empty(200);
     }
 }

@@ -24,26 +24,26 @@ final class SystemEndpoints {
      * Clients warn about each kernel feature that an engine's host lacks. The swarm is not a host, so all are reported
      * as present.
      */
-    private static final List<String> KERNEL =
+    private static final List<String> KERNEL_FEATURES =
             List.of("MemoryLimit", "SwapLimit", "OomKillDisable", "CpuCfsPeriod", "CpuCfsQuota",
                     "CPUShares", "CPUSet", "PidsLimit", "IPv4Forwarding", "BridgeNfIptables", "BridgeNfIp6tables");
 
     /** Adds the endpoints that clients call before any other request. */
-    static void greet(DockerRouter routes) {
+    static void addPingAndVersion(DockerRouter router) {
         for (String method : List.of("GET", "HEAD")) {
-            routes.add(method, "_ping", _ -> new DockerResponse.Whole(200, "text/plain; charset=utf-8", "OK"));
+            router.add(method, "_ping", _ -> new DockerResponse.Buffered(200, "text/plain; charset=utf-8", "OK"));
         }
-        routes.add("GET", "version", _ -> DockerResponse.json(version()));
+        router.add("GET", "version", _ -> DockerResponse.json(version()));
     }
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "info", SystemEndpoints::info)
+    void addTo(DockerRouter router) {
+        router.add("GET", "info", SystemEndpoints::info)
                 .add("GET", "distribution/**", SystemEndpoints::distribution);
-        routes.add("GET", "volumes/*", SystemEndpoints::missing);
+        router.add("GET", "volumes/*", SystemEndpoints::notFound);
         for (String method : List.of("GET", "POST", "DELETE", "PUT", "HEAD")) {
-            for (String subject : List.of("containers", "images", "volumes", "plugins", "exec", "build", "commit",
+            for (String resource : List.of("containers", "images", "volumes", "plugins", "exec", "build", "commit",
                     "system", "auth", "session", "grpc")) {
-                routes.add(method, subject + "/**", SystemEndpoints::ofANode);
+                router.add(method, resource + "/**", SystemEndpoints::rejectEngineRequest);
             }
         }
     }
@@ -58,9 +58,9 @@ final class SystemEndpoints {
             throw new DockerApiException(404, "page not found");
         }
         String image = String.join("/", path.subList(1, path.size() - 1));
-        LookUpImageRequest.Builder wanted = LookUpImageRequest.newBuilder().setImage(image);
-        RegistryAuth.of(request, image).ifPresent(wanted::setRegistryLogin);
-        String digest = request.call(ControlGrpc.getLookUpImageMethod(), wanted.build()).getDigest();
+        LookUpImageRequest.Builder lookup = LookUpImageRequest.newBuilder().setImage(image);
+        RegistryAuth.of(request, image).ifPresent(lookup::setRegistryLogin);
+        String digest = request.call(ControlGrpc.getLookUpImageMethod(), lookup.build()).getDigest();
         return DockerResponse.json(digest.isEmpty()
                 ? Map.of()
                 : new TemplateObject().put("Descriptor", new TemplateObject().put("digest", digest)).put("Platforms", List.of()));
@@ -70,13 +70,13 @@ final class SystemEndpoints {
      * Responds with 404, because {@code docker inspect NAME} tries every resource type and moves on only if nothing is
      * found.
      */
-    private static DockerResponse missing(DockerRequest request) throws DockerApiException {
+    private static DockerResponse notFound(DockerRequest request) throws DockerApiException {
         throw new DockerApiException(404, "no such " + request.path().getFirst().replaceFirst("s$", "") + ": " + request.id());
     }
 
-    private static DockerResponse ofANode(DockerRequest request) throws DockerApiException {
+    private static DockerResponse rejectEngineRequest(DockerRequest request) throws DockerApiException {
         if (request.method().equals("GET") && request.path().size() > 2 && request.path().getLast().equals("json")) {
-            return missing(request);
+            return notFound(request);
         }
         throw new DockerApiException(501, "a manager of Mure answers for the swarm only: for " + request.path().getFirst()
                 + " ask the engine of a node, with DOCKER_HOST=unix:///var/run/docker.sock");
@@ -85,7 +85,7 @@ final class SystemEndpoints {
     private static TemplateObject version() {
         return new TemplateObject()
                 .put("Platform", new TemplateObject().put("Name", "Mure"))
-                .put("Version", MureVersion.OWN)
+                .put("Version", MureVersion.CURRENT)
                 .put("ApiVersion", ApiVersions.NEWEST)
                 .put("MinAPIVersion", "1." + ApiVersions.OLDEST_MINOR)
                 .put("Os", OS)
@@ -98,7 +98,7 @@ final class SystemEndpoints {
     }
 
     private static DockerResponse info(DockerRequest request) throws DockerApiException {
-        List<NodeView> nodes = NodeEndpoints.all(request);
+        List<NodeView> nodes = NodeEndpoints.listAll(request);
         Node self = nodes.stream().filter(NodeView::getSelf).map(NodeView::getNode).findFirst()
                 .orElseGet(Node::getDefaultInstance);
         List<Object> managers = new ArrayList<>();
@@ -108,7 +108,7 @@ final class SystemEndpoints {
                         .put("Addr", view.getNode().getManager().getGrpcAddress()));
             }
         }
-        return DockerResponse.json(machine(self)
+        return DockerResponse.json(hostInfo(self)
                 .put("Swarm", new TemplateObject()
                         .put("NodeID", self.getId())
                         .put("NodeAddr", NodeEndpoints.address(self))
@@ -121,18 +121,18 @@ final class SystemEndpoints {
                         .put("Cluster", SwarmEndpoints.document(request))));
     }
 
-    static TemplateObject machine(Node self) {
-        NodeDescription machine = self.getDescription();
+    static TemplateObject hostInfo(Node self) {
+        NodeDescription description = self.getDescription();
         TemplateObject document = new TemplateObject();
-        KERNEL.forEach(ability -> document.put(ability, true));
+        KERNEL_FEATURES.forEach(feature -> document.put(feature, true));
         return document
                 .put("ID", self.getId())
                 .put("Name", self.getName())
-                .put("ServerVersion", MureVersion.OWN)
+                .put("ServerVersion", MureVersion.CURRENT)
                 .put("OperatingSystem", "Mure")
                 .put("OSType", OS)
-                .put("Architecture", machine.getArchitecture())
-                .put("NCPU", machine.getNanoCpus() / 1_000_000_000)
-                .put("MemTotal", machine.getMemoryBytes());
+                .put("Architecture", description.getArchitecture())
+                .put("NCPU", description.getNanoCpus() / 1_000_000_000)
+                .put("MemTotal", description.getMemoryBytes());
     }
 }

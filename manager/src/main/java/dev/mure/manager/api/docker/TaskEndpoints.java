@@ -33,47 +33,47 @@ import java.util.stream.Collectors;
  */
 final class TaskEndpoints {
 
-    void addTo(DockerRouter routes) {
-        routes.add("GET", "tasks", TaskEndpoints::list).add("GET", "tasks/*", TaskEndpoints::inspect);
+    void addTo(DockerRouter router) {
+        router.add("GET", "tasks", TaskEndpoints::list).add("GET", "tasks/*", TaskEndpoints::inspect);
     }
 
     private static DockerResponse list(DockerRequest request) throws DockerApiException {
         ListFilters filters =
                 request.filters("id", "name", "label", "service", "node", "desired-state", "runtime", "_up-to-date");
         for (String state : filters.of("desired-state")) {
-            if (states(state).isEmpty()) {
+            if (parseStates(state).isEmpty()) {
                 throw new DockerApiException(400, "Invalid desired-state filter: '" + state + "'");
             }
         }
         List<String> services = filters.of("service");
-        boolean waits = !filters.of("_up-to-date").isEmpty() && services.size() == 1;
-        if (waits) {
-            return LongPoll.of(request, services.getFirst(), consistency -> list(request, filters, consistency));
+        boolean polling = !filters.of("_up-to-date").isEmpty() && services.size() == 1;
+        if (polling) {
+            return LongPoll.respond(request, services.getFirst(), consistency -> list(request, filters, consistency));
         }
-        DockerResponse answer = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
+        DockerResponse response = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
         // Throttle 'docker stack rm --detach=false', which polls for the remaining tasks this way without any delay.
-        if (filters.values().keySet().equals(Set.of("label")) && request.lastShown().isStill(answer)) {
+        if (filters.values().keySet().equals(Set.of("label")) && request.pollState().recordAndCheckUnchanged(response)) {
             DockerRequest.pause();
         }
-        return answer;
+        return response;
     }
 
     private static DockerResponse list(DockerRequest request, ListFilters filters, Consistency consistency)
             throws DockerApiException {
-        ListTasksRequest.Builder wanted = ListTasksRequest.newBuilder()
+        ListTasksRequest.Builder requested = ListTasksRequest.newBuilder()
                 .setConsistency(consistency)
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllNodes(filters.of("node"))
                 .setWithSpec(true);
-        filters.of("desired-state").forEach(state -> wanted.addAllDesiredStates(states(state)));
-        List<TaskView> tasks = tasks(request, wanted, filters.of("service"));
-        KnownServices services = KnownServices.of(request, tasks, consistency);
+        filters.of("desired-state").forEach(state -> requested.addAllDesiredStates(parseStates(state)));
+        List<TaskView> tasks = tasks(request, requested, filters.of("service"));
+        TaskServices services = TaskServices.of(request, tasks, consistency);
         return DockerResponse.json(documents(request, services, tasks.stream()
-                .filter(task -> filters.fit("service", word -> isOf(task, word))
-                        && filters.fit("runtime", "container"::equals)
-                        && filters.fitLabels("label", services.labels(task))
-                        && filters.fit("_up-to-date", wish -> wish.equals("true") == task.getUpToDate()))
+                .filter(task -> filters.matches("service", value -> belongsTo(task, value))
+                        && filters.matches("runtime", "container"::equals)
+                        && filters.matchesLabels("label", services.labels(task))
+                        && filters.matches("_up-to-date", value -> value.equals("true") == task.getUpToDate()))
                 .toList()));
     }
 
@@ -81,11 +81,11 @@ final class TaskEndpoints {
      * If all services are given by id, lists only their tasks. A removed service can still have tasks but is not found
      * itself, so that case falls back to the unfiltered list.
      */
-    private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder wanted, List<String> services)
+    private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder requested, List<String> services)
             throws DockerApiException {
         if (!services.isEmpty() && services.stream().allMatch(RandomId::isId)) {
             try {
-                return request.call(ControlGrpc.getListTasksMethod(), wanted.clone().addAllServices(services).build())
+                return request.call(ControlGrpc.getListTasksMethod(), requested.clone().addAllServices(services).build())
                         .getTasksList();
             } catch (DockerApiException e) {
                 if (e.status() != 404) {
@@ -93,18 +93,18 @@ final class TaskEndpoints {
                 }
             }
         }
-        return request.call(ControlGrpc.getListTasksMethod(), wanted.build()).getTasksList();
+        return request.call(ControlGrpc.getListTasksMethod(), requested.build()).getTasksList();
     }
 
-    private static boolean isOf(TaskView task, String service) {
+    private static boolean belongsTo(TaskView task, String service) {
         String id = task.getTask().getServiceId();
         return service.equals(task.getServiceName()) || (!service.isEmpty() && id.startsWith(service));
     }
 
-    private static List<TaskState> states(String word) {
+    private static List<TaskState> parseStates(String value) {
         return List.of(TaskState.values())
                 .stream()
-                .filter(state -> state != TaskState.UNRECOGNIZED && DockerText.of(state).equalsIgnoreCase(word))
+                .filter(state -> state != TaskState.UNRECOGNIZED && DockerText.of(state).equalsIgnoreCase(value))
                 .toList();
     }
 
@@ -123,11 +123,11 @@ final class TaskEndpoints {
     private static DockerResponse inspect(DockerRequest request) throws DockerApiException {
         List<TaskView> found = List.of(find(request));
         return DockerResponse
-                .json(documents(request, KnownServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found)
+                .json(documents(request, TaskServices.of(request, found, Consistency.CONSISTENCY_LINEARIZABLE), found)
                         .getFirst());
     }
 
-    private static List<Object> documents(DockerRequest request, KnownServices services, List<TaskView> tasks)
+    private static List<Object> documents(DockerRequest request, TaskServices services, List<TaskView> tasks)
             throws DockerApiException {
         List<NetworkView> networks = tasks.stream().allMatch(task -> task.getTask().getAddressesCount() == 0)
                 ? List.of()
@@ -145,12 +145,12 @@ final class TaskEndpoints {
     }
 
     /** The services of a set of tasks, by id. Removed services are absent. */
-    private record KnownServices(Map<String, ServiceView> byId) {
+    private record TaskServices(Map<String, ServiceView> byId) {
 
-        static KnownServices of(DockerRequest request, List<TaskView> tasks, Consistency consistency)
+        static TaskServices of(DockerRequest request, List<TaskView> tasks, Consistency consistency)
                 throws DockerApiException {
             Set<String> ids = tasks.stream().map(task -> task.getTask().getServiceId()).collect(Collectors.toSet());
-            return new KnownServices(request
+            return new TaskServices(request
                     .call(ControlGrpc.getListServicesMethod(),
                             // Each id in the filter costs a scan of all services.
                             ListServicesRequest.newBuilder()
@@ -184,7 +184,7 @@ final class TaskEndpoints {
 
     private static TemplateObject document(TaskView view, boolean job, List<NetworkView> networks) {
         Task task = view.getTask();
-        ServiceSpec shown = RoundTrip.shown(ServiceSpec.newBuilder().setTask(view.getSpec()).build(), 0);
+        ServiceSpec shown = RoundTrip.toDocker(ServiceSpec.newBuilder().setTask(view.getSpec()).build(), 0);
         TemplateObject document = new TemplateObject()
                 .put("ID", task.getId())
                 .put("Version", new TemplateObject().put("Index", task.getMeta().getVersion()))
@@ -203,7 +203,7 @@ final class TaskEndpoints {
         if (!nodeId.isEmpty()) {
             document.put("NodeID", nodeId);
         }
-        document.put("Status", status(view)).put("DesiredState", desired(task, job));
+        document.put("Status", status(view)).put("DesiredState", desiredState(task, job));
         if (job) {
             long run = view.getJobRun() == 0 ? task.getRevision() : view.getJobRun();
             document.put("JobIteration", new TemplateObject().put("Index", run));
@@ -219,11 +219,11 @@ final class TaskEndpoints {
     }
 
     /** Returns the desired state as Docker reports it: a job's task is meant to run to completion. */
-    private static String desired(Task task, boolean job) {
-        TaskState wanted = task.getDesired().getState();
-        boolean ends = wanted == TaskState.TASK_STATE_RUNNING
+    private static String desiredState(Task task, boolean job) {
+        TaskState requested = task.getDesired().getState();
+        boolean runsToCompletion = requested == TaskState.TASK_STATE_RUNNING
                 || task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
-        return DockerText.of(job && ends ? TaskState.TASK_STATE_COMPLETE : wanted);
+        return DockerText.of(job && runsToCompletion ? TaskState.TASK_STATE_COMPLETE : requested);
     }
 
     private static TemplateObject status(TaskView view) {
@@ -257,7 +257,7 @@ final class TaskEndpoints {
                 .map(network -> {
                     String subnet = network.getNetwork().getSubnet();
                     return new TemplateObject()
-                            .put("Network", NetworkEndpoints.attached(network))
+                            .put("Network", NetworkEndpoints.attachmentDocument(network))
                             .put("Addresses", List.of(address.getAddress() + subnet.substring(subnet.indexOf('/'))));
                 });
     }

@@ -10,7 +10,7 @@ import java.util.Base64;
 /** Renders the root certificate as the {@code TLSInfo} of the swarm and of nodes. */
 final class TlsInfo {
 
-    private static final int LINE = 64;
+    private static final int PEM_LINE_LENGTH = 64;
 
     private TlsInfo() {}
 
@@ -25,7 +25,7 @@ final class TlsInfo {
         Base64.Encoder base64 = Base64.getEncoder();
         return new TemplateObject()
                 .put("TrustRoot", "-----BEGIN CERTIFICATE-----\n"
-                        + Base64.getMimeEncoder(LINE, new byte[]{'\n'}).encodeToString(der)
+                        + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[]{'\n'}).encodeToString(der)
                         + "\n-----END CERTIFICATE-----\n")
                 .put("CertIssuerSubject", base64.encodeToString(certificate.getSubjectX500Principal().getEncoded()))
                 .put("CertIssuerPublicKey", base64.encodeToString(certificate.getPublicKey().getEncoded()));

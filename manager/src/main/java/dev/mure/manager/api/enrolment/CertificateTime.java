@@ -14,10 +14,10 @@ public final class CertificateTime {
     /** Returns the current time, or rejects the request if the clock is implausible. */
     public static Instant now(InstantSource wallTime) throws RejectedException {
         Instant now = wallTime.instant();
-        Optional<String> objection = BuildTime.objectionTo(now);
-        if (objection.isPresent()) {
+        Optional<String> problem = BuildTime.checkClock(now);
+        if (problem.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    "where the manager runs that leads, " + objection.get());
+                    "where the manager runs that leads, " + problem.get());
         }
         return now;
     }

@@ -42,23 +42,23 @@ public record ClusterAuthority(Cluster cluster) {
 
     /** Returns the role that a token grants; empty if it is not one of this cluster's current tokens. */
     Optional<NodeRole> roleOf(JoinToken token) throws RejectedException {
-        boolean pins = token.pins(root());
+        boolean pinsRoot = token.pins(root());
         boolean worker = token.hasSecret(trust().getWorkerSecret());
         boolean manager = token.hasSecret(trust().getManagerSecret());
-        return !pins || !(worker || manager)
+        return !pinsRoot || !(worker || manager)
                 ? Optional.empty()
                 : Optional.of(manager ? NodeRole.MANAGER : NodeRole.WORKER);
     }
 
     /** Returns the CA that signs certificates: during a root rotation, the new one. */
-    public CertificateAuthority authority() throws RejectedException {
+    public CertificateAuthority signingCa() throws RejectedException {
         return trust().hasRotation()
                 ? parse(trust().getRotation().getRootCertificate(), trust().getRotation().getRootKey())
-                : trusted();
+                : trustedCa();
     }
 
     /** Returns the CA that all nodes trust. */
-    CertificateAuthority trusted() throws RejectedException {
+    CertificateAuthority trustedCa() throws RejectedException {
         return parse(trust().getRootCertificate(), trust().getRootKey());
     }
 
@@ -83,7 +83,7 @@ public record ClusterAuthority(Cluster cluster) {
     }
 
     /** Returns the SHA-256 digests of the roots that may have issued a node's certificate. */
-    List<ByteString> trustedRoots() {
+    List<ByteString> trustedRootDigests() {
         return Stream.of(signingRoot(), outgoingRoot())
                 .filter(root -> !root.isEmpty())
                 .map(root -> ByteString.copyFrom(Certificates.sha256(root.toByteArray())))
@@ -96,7 +96,7 @@ public record ClusterAuthority(Cluster cluster) {
     }
 
     /** Returns the validity period of newly issued node certificates. */
-    Duration lifetime() {
+    Duration nodeCertificateLifetime() {
         return cluster.hasCertificateLifetime()
                 ? Duration.ofMillis(Durations.toMillis(cluster.getCertificateLifetime()))
                 : CertificateAuthority.NODE_LIFETIME;

@@ -32,12 +32,12 @@ record ConfirmCertificate(String nodeId, ByteString rootDigest) implements Decis
                 pending.node(nodeId)
                         .filter(Node::hasEnrolment)
                         .filter(node -> !RootRotationRule.usesCertificateOf(node, rootDigest))
-                        .map(node -> List.of(noted(node)))
+                        .map(node -> List.of(enrolMutation(node)))
                         .orElse(List.of()),
                 Optional.empty(), ConfirmCertificateResponse.getDefaultInstance());
     }
 
-    private Mutation noted(Node node) {
+    private Mutation enrolMutation(Node node) {
         return Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder()
                         .setNodeId(nodeId)

@@ -20,19 +20,19 @@ public final class DesiredMembership {
     /** Returns the node's desired membership; empty if the node is not in the state. */
     public static Optional<NodeStanding> of(ClusterState state, String nodeId) {
         return state.node(nodeId).map(node -> {
-            NodeStanding.Builder standing = NodeStanding.newBuilder()
+            NodeStanding.Builder membership = NodeStanding.newBuilder()
                     .setRole(node.getEnrolment().getRole())
                     .setLeaving(node.getLeaving())
                     .addAllRevokedKeyDigests(revokedKeys(state, node.getEnrolment()));
             state.cluster().filter(Cluster::hasTrust).map(Cluster::getTrust)
-                    .ifPresent(trust -> standing.setRoot(root(trust, node)));
-            return standing.build();
+                    .ifPresent(trust -> membership.setRoot(root(trust, node)));
+            return membership.build();
         });
     }
 
     private static RootStanding root(ClusterTrust trust, Node node) {
         return RootStanding.newBuilder()
-                .setDigest(RootViews.digest(trust))
+                .setDigest(RootViews.signingRootDigest(trust))
                 .setExchanging(trust.hasRotation())
                 .setKnownDigest(node.getEnrolment().getRootDigest())
                 .build();
@@ -51,6 +51,6 @@ public final class DesiredMembership {
 
     /** Lists the newest key last, because versions that support only one revoked key use the last. */
     private static List<ByteString> revokedKeys(ClusterState state, NodeEnrolment enrolment) {
-        return Stream.of(enrolment.getPreviousKeyDigest(), enrolment.getKeyDigest()).filter(state::keyRevoked).toList();
+        return Stream.of(enrolment.getPreviousKeyDigest(), enrolment.getKeyDigest()).filter(state::isKeyRevoked).toList();
     }
 }

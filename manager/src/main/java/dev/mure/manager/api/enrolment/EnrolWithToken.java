@@ -36,31 +36,31 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         implements
             Decision<EnrolmentResult> {
 
-    private static final int MAX_NAME = 255;
+    private static final int MAX_NAME_LENGTH = 255;
 
     @Override
     public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         NodeRole allowed = allowedRole(authority);
         RequestChecks.require(RandomId.isId(request.getNodeId()),
-                "node id " + SpecValidation.quoted(request.getNodeId()) + ": must have " + RandomId.LENGTH
+                "node id " + SpecValidation.quote(request.getNodeId()) + ": must have " + RandomId.LENGTH
                         + " characters, 0-9 and a-z");
-        RequestChecks.require(!request.getNodeName().isBlank() && request.getNodeName().length() <= MAX_NAME,
-                "the node's name must have 1 to " + MAX_NAME + " characters");
-        RequestChecks.require(!pending.nodeRemoved(request.getNodeId()),
-                Statuses.removedLine(request.getNodeId()));
-        Optional<Node> known = pending.node(request.getNodeId());
+        RequestChecks.require(!request.getNodeName().isBlank() && request.getNodeName().length() <= MAX_NAME_LENGTH,
+                "the node's name must have 1 to " + MAX_NAME_LENGTH + " characters");
+        RequestChecks.require(!pending.isNodeRemoved(request.getNodeId()),
+                Statuses.removedMessage(request.getNodeId()));
+        Optional<Node> existing = pending.node(request.getNodeId());
         ByteString digest = ByteString.copyFrom(certificateRequest.keyDigest());
-        if (known.isPresent() && !mayComeBack(known.get(), digest)) {
+        if (existing.isPresent() && !canReenrol(existing.get(), digest)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "node " + request.getNodeId()
                     + " is in the cluster already, with another key: bring its certificates back, or join with an"
                     + " empty data directory");
         }
-        NodeRole role = known.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : wantedRole(allowed);
-        RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !wantsToManage(),
+        NodeRole role = existing.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : requestedRole(allowed);
+        RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !requestsManagerRole(),
                 "the join token is one for workers: get another with 'mure swarm join-token manager'");
-        NodeEnrolment enrolment = EnrolmentResult.noted(known, role, digest);
-        List<Mutation> mutations = known.filter(node -> node.getEnrolment().equals(enrolment)).isPresent()
+        NodeEnrolment enrolment = EnrolmentResult.updatedEnrolment(existing, role, digest);
+        List<Mutation> mutations = existing.filter(node -> node.getEnrolment().equals(enrolment)).isPresent()
                 ? List.of()
                 : List.of(Mutation.newBuilder()
                         .setEnrolNode(EnrolNode.newBuilder()
@@ -77,12 +77,12 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
                                 .build()));
     }
 
-    private boolean wantsToManage() {
+    private boolean requestsManagerRole() {
         return request.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER;
     }
 
     /** Grants no more than the requested role: an agent with a manager token is still a worker. */
-    private NodeRole wantedRole(NodeRole allowed) throws RejectedException {
+    private NodeRole requestedRole(NodeRole allowed) throws RejectedException {
         return request.getRole() == CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED
                 ? allowed
                 : ClusterAuthority.role(request.getRole());
@@ -101,9 +101,9 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
                 + " 'mure swarm join-token worker|manager' on a manager");
     }
 
-    private boolean mayComeBack(Node known, ByteString digest) {
-        return caller.isNode(known.getId()) || known.getEnrolment().getKeyDigest().equals(digest)
-                || known.getEnrolment().getPreviousKeyDigest().equals(digest);
+    private boolean canReenrol(Node existing, ByteString digest) {
+        return caller.isNode(existing.getId()) || existing.getEnrolment().getKeyDigest().equals(digest)
+                || existing.getEnrolment().getPreviousKeyDigest().equals(digest);
     }
 
     private static boolean isManager(Node node) {

@@ -14,16 +14,16 @@ import java.util.Optional;
  *
  * @param response the response without the certificate
  */
-record EnrolmentResult(NodeIdentity identity, ClusterAuthority authority, IssueCertificateResponse answer) {
+record EnrolmentResult(NodeIdentity identity, ClusterAuthority authority, IssueCertificateResponse response) {
 
     /**
      * Returns the enrolment to store for the node. A retry with the same key leaves the previous key digest unchanged.
      */
-    static NodeEnrolment noted(Optional<Node> known, NodeRole role, ByteString key) {
-        NodeEnrolment before = known.map(Node::getEnrolment).orElseGet(NodeEnrolment::getDefaultInstance);
-        NodeEnrolment.Builder next = before.toBuilder().setRole(ClusterAuthority.role(role)).setKeyDigest(key);
-        return key.equals(before.getKeyDigest())
+    static NodeEnrolment updatedEnrolment(Optional<Node> existing, NodeRole role, ByteString keyDigest) {
+        NodeEnrolment previous = existing.map(Node::getEnrolment).orElseGet(NodeEnrolment::getDefaultInstance);
+        NodeEnrolment.Builder next = previous.toBuilder().setRole(ClusterAuthority.role(role)).setKeyDigest(keyDigest);
+        return keyDigest.equals(previous.getKeyDigest())
                 ? next.build()
-                : next.setPreviousKeyDigest(before.getKeyDigest()).build();
+                : next.setPreviousKeyDigest(previous.getKeyDigest()).build();
     }
 }

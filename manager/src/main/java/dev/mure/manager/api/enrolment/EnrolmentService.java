@@ -41,7 +41,7 @@ import java.util.random.RandomGenerator;
  */
 public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
 
-    private static final Duration OWN_CONFIRMATION = Duration.ofSeconds(5);
+    private static final Duration CONFIRM_OWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final Decisions decisions;
     private final RandomGenerator random;
@@ -61,32 +61,32 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
 
     @Override
     public void issueCertificate(IssueCertificateRequest request, StreamObserver<IssueCertificateResponse> out) {
-        UnaryHandler.answer(out, () -> {
-            CertificateRequest wanted = parse(request.getCertificateRequest());
+        UnaryHandler.respond(out, () -> {
+            CertificateRequest csr = parse(request.getCertificateRequest());
             Instant now = CertificateTime.now(wallTime);
-            EnrolmentResult enrolled = decisions.commit(request.getToken().isEmpty()
-                    ? new RejoinNode(request.getNodeId(), wanted)
-                    : new EnrolWithToken(request, wanted, Caller.current()), LeaderForwarding.timeLeft());
-            return enrolled.answer()
+            EnrolmentResult result = decisions.commit(request.getToken().isEmpty()
+                    ? new RejoinNode(request.getNodeId(), csr)
+                    : new EnrolWithToken(request, csr, Caller.current()), LeaderForwarding.timeLeft());
+            return result.response()
                     .toBuilder()
-                    .setCertificate(certificate(wanted, enrolled, now))
-                    .setRootCertificate(enrolled.authority().signingRoot())
-                    .setOutgoingRootCertificate(enrolled.authority().outgoingRoot())
-                    .setCrossCertificate(enrolled.authority().crossCertificate())
+                    .setCertificate(sign(csr, result, now))
+                    .setRootCertificate(result.authority().signingRoot())
+                    .setOutgoingRootCertificate(result.authority().outgoingRoot())
+                    .setCrossCertificate(result.authority().crossCertificate())
                     .build();
         });
     }
 
     @Override
     public void renewCertificate(RenewCertificateRequest request, StreamObserver<RenewCertificateResponse> out) {
-        UnaryHandler.answer(out, () -> renewed(request.getCertificateRequest(), Caller.current()));
+        UnaryHandler.respond(out, () -> renew(request.getCertificateRequest(), Caller.current()));
     }
 
     @Override
     public void confirmCertificate(ConfirmCertificateRequest request,
             StreamObserver<ConfirmCertificateResponse> out) {
         ConfirmCertificate confirmation = new ConfirmCertificate(Caller.current().nodeId(), request.getRootDigest());
-        UnaryHandler.answer(out, () -> decisions.commit(confirmation, LeaderForwarding.timeLeft()));
+        UnaryHandler.respond(out, () -> decisions.commit(confirmation, LeaderForwarding.timeLeft()));
     }
 
     /**
@@ -97,9 +97,9 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     public void confirmOwn(RootCertificate root, NodeIdentity self) throws IOException, InterruptedException {
         try {
             ConfirmCertificateResponse _ = decisions.commit(
-                    new ConfirmCertificate(self.nodeId(), ByteString.copyFrom(root.digest())), OWN_CONFIRMATION);
+                    new ConfirmCertificate(self.nodeId(), ByteString.copyFrom(root.digest())), CONFIRM_OWN_TIMEOUT);
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            throw new IOException(Statuses.line(e), e);
+            throw new IOException(Statuses.message(e), e);
         }
     }
 
@@ -107,7 +107,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     public void getStanding(GetStandingRequest request, StreamObserver<GetStandingResponse> out) {
         String nodeId = Caller.current().nodeId();
         // Runs as a decision, so that a deposed leader does not respond.
-        UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> DecisionResult.unchanged(
+        UnaryHandler.respond(out, () -> decisions.commit((pending, now) -> DecisionResult.unchanged(
                 GetStandingResponse.newBuilder()
                         .setStanding(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
                                 RejectedException.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
@@ -121,7 +121,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     @Override
     public void leaveCluster(LeaveClusterRequest request, StreamObserver<LeaveClusterResponse> out) {
         String nodeId = Caller.current().nodeId();
-        UnaryHandler.answer(out, () -> decisions.commit((pending, now) -> {
+        UnaryHandler.respond(out, () -> decisions.commit((pending, now) -> {
             Optional<Node> manager = pending.node(nodeId).filter(node -> node.hasManager() && !node.getLeaving());
             if (manager.isPresent()) {
                 throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + manager.get().getName()
@@ -131,16 +131,16 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
         }, LeaderForwarding.timeLeft()));
     }
 
-    private RenewCertificateResponse renewed(ByteString request, Caller caller)
+    private RenewCertificateResponse renew(ByteString request, Caller caller)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        CertificateRequest wanted = parse(request);
+        CertificateRequest csr = parse(request);
         Instant now = CertificateTime.now(wallTime);
-        EnrolmentResult enrolled = decisions.commit(new RenewEnrolment(wanted, caller), LeaderForwarding.timeLeft());
+        EnrolmentResult result = decisions.commit(new RenewEnrolment(csr, caller), LeaderForwarding.timeLeft());
         return RenewCertificateResponse.newBuilder()
-                .setCertificate(certificate(wanted, enrolled, now))
-                .setRootCertificate(enrolled.authority().signingRoot())
-                .setOutgoingRootCertificate(enrolled.authority().outgoingRoot())
-                .setCrossCertificate(enrolled.authority().crossCertificate())
+                .setCertificate(sign(csr, result, now))
+                .setRootCertificate(result.authority().signingRoot())
+                .setOutgoingRootCertificate(result.authority().outgoingRoot())
+                .setCrossCertificate(result.authority().crossCertificate())
                 .build();
     }
 
@@ -150,14 +150,14 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
      *
      * @throws IOException with a one-line reason if no certificate was issued
      */
-    public CertificateEnroller.Signed renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
+    public CertificateEnroller.IssuedCertificate renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
         try {
-            RenewCertificateResponse answer = renewed(ByteString.copyFrom(request), Caller.of(self));
-            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
-                    answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
-                    answer.getCrossCertificate().toByteArray());
+            RenewCertificateResponse response = renew(ByteString.copyFrom(request), Caller.of(self));
+            return CertificateEnroller.IssuedCertificate.parse(response.getCertificate().toByteArray(),
+                    response.getRootCertificate().toByteArray(), response.getOutgoingRootCertificate().toByteArray(),
+                    response.getCrossCertificate().toByteArray());
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            throw new IOException(Statuses.line(e), e);
+            throw new IOException(Statuses.message(e), e);
         }
     }
 
@@ -165,14 +165,14 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
         try {
             return CertificateRequest.parse(der.toByteArray());
         } catch (IllegalArgumentException e) {
-            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.message(e));
         }
     }
 
-    private ByteString certificate(CertificateRequest wanted, EnrolmentResult enrolled, Instant now) throws RejectedException {
-        return ByteString.copyFrom(Certificates.encoded(enrolled.authority()
-                .authority()
-                .issue(wanted.publicKey(), enrolled.identity(), wanted.names(), enrolled.authority().lifetime(), random,
+    private ByteString sign(CertificateRequest csr, EnrolmentResult result, Instant now) throws RejectedException {
+        return ByteString.copyFrom(Certificates.encoded(result.authority()
+                .signingCa()
+                .issue(csr.publicKey(), result.identity(), csr.names(), result.authority().nodeCertificateLifetime(), random,
                         now)));
     }
 }

@@ -21,27 +21,27 @@ import java.util.Optional;
  *
  * @param agentStopped true if the agent has stopped serving
  */
-public record LeaveCluster(String nodeId, boolean ended) implements Decision<LeaveClusterResponse> {
+public record LeaveCluster(String nodeId, boolean agentStopped) implements Decision<LeaveClusterResponse> {
 
     @Override
     public DecisionResult<LeaveClusterResponse> decide(ClusterState pending, long nowMillis) {
-        Optional<Node> known = pending.node(nodeId);
-        if (known.isEmpty()) {
+        Optional<Node> existing = pending.node(nodeId);
+        if (existing.isEmpty()) {
             return DecisionResult.unchanged(LeaveClusterResponse.getDefaultInstance());
         }
-        Node node = known.get();
-        int tasks = (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.ended(task)).count();
+        Node node = existing.get();
+        int activeTasks = (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).count();
         List<Mutation> mutations = new ArrayList<>();
         if (!node.getLeaving()) {
             mutations.add(Mutation.newBuilder().setLeaveNode(nodeId).build());
-        } else if (ended && tasks == 0 && !node.hasManager()) {
-            end(node, mutations);
+        } else if (agentStopped && activeTasks == 0 && !node.hasManager()) {
+            markDown(node, mutations);
         }
         return new DecisionResult<>(mutations, Optional.empty(),
-                LeaveClusterResponse.newBuilder().setTasks(tasks).setManaged(node.hasManager()).build());
+                LeaveClusterResponse.newBuilder().setTasks(activeTasks).setManaged(node.hasManager()).build());
     }
 
-    private static void end(Node node, List<Mutation> mutations) {
+    private static void markDown(Node node, List<Mutation> mutations) {
         if (node.hasSession() && node.getSession().getLostClockMillis() == 0) {
             mutations.add(Mutation.newBuilder()
                     .setLoseSession(LoseSession.newBuilder()

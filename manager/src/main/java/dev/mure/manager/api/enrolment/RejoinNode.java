@@ -25,13 +25,13 @@ record RejoinNode(String nodeId, CertificateRequest certificateRequest) implemen
     @Override
     public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
-        if (pending.nodeRemoved(nodeId)) {
-            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.removedLine(nodeId));
+        if (pending.isNodeRemoved(nodeId)) {
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.removedMessage(nodeId));
         }
         Node node = pending.node(nodeId)
-                .filter(known -> known.getEnrolment().getKeyDigest()
+                .filter(candidate -> candidate.getEnrolment().getKeyDigest()
                         .equals(ByteString.copyFrom(certificateRequest.keyDigest())))
-                .filter(known -> isOfPresentRoot(known, authority))
+                .filter(candidate -> usesTrustedRoot(candidate, authority))
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
                         "a valid join token is necessary to join this cluster,"
                                 + " which does not know node " + nodeId
@@ -50,7 +50,7 @@ record RejoinNode(String nodeId, CertificateRequest certificateRequest) implemen
     }
 
     /** A node that was offline during a root rotation is not trusted until it presents a new join token. */
-    private static boolean isOfPresentRoot(Node node, ClusterAuthority authority) {
-        return authority.trustedRoots().stream().anyMatch(root -> RootRotationRule.usesCertificateOf(node, root));
+    private static boolean usesTrustedRoot(Node node, ClusterAuthority authority) {
+        return authority.trustedRootDigests().stream().anyMatch(root -> RootRotationRule.usesCertificateOf(node, root));
     }
 }

@@ -27,25 +27,25 @@ record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) impl
     @Override
     public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
-        if (pending.nodeRemoved(caller.nodeId())) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.removedLine(caller.nodeId()));
+        if (pending.isNodeRemoved(caller.nodeId())) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.removedMessage(caller.nodeId()));
         }
-        Optional<Node> known = pending.node(caller.nodeId());
-        NodeRole role = role(known);
-        Mutation noted = Mutation.newBuilder()
+        Optional<Node> existing = pending.node(caller.nodeId());
+        NodeRole role = role(existing);
+        Mutation enrolNode = Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder()
                         .setNodeId(caller.nodeId())
-                        .setName(known.map(Node::getName).orElse(caller.nodeId()))
-                        .setEnrolment(EnrolmentResult.noted(known, role,
+                        .setName(existing.map(Node::getName).orElse(caller.nodeId()))
+                        .setEnrolment(EnrolmentResult.updatedEnrolment(existing, role,
                                 ByteString.copyFrom(certificateRequest.keyDigest()))))
                 .build();
-        return new DecisionResult<>(List.of(noted), Optional.empty(),
+        return new DecisionResult<>(List.of(enrolNode), Optional.empty(),
                 new EnrolmentResult(new NodeIdentity(caller.nodeId(), role, authority.clusterId()), authority,
                         IssueCertificateResponse.getDefaultInstance()));
     }
 
-    private NodeRole role(Optional<Node> known) throws RejectedException {
-        Optional<Node> enrolled = known.filter(Node::hasEnrolment);
+    private NodeRole role(Optional<Node> existing) throws RejectedException {
+        Optional<Node> enrolled = existing.filter(Node::hasEnrolment);
         return enrolled.isPresent()
                 ? ClusterAuthority.role(enrolled.get().getEnrolment().getRole())
                 : caller.role();

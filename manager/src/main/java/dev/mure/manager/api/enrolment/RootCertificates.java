@@ -20,16 +20,16 @@ import java.util.random.RandomGenerator;
  */
 public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
 
-    static final Duration LONGEST_GRACE = Duration.ofDays(30);
+    static final Duration MAX_GRACE = Duration.ofDays(30);
 
     private static final Duration DEFAULT_GRACE = Duration.ofHours(1);
 
     public RotateRoot rotate(RotateRootRequest request) throws RejectedException {
         Instant now = CertificateTime.now(wallTime);
-        return new RotateRoot(own(request), absentGrace(request), random, now);
+        return new RotateRoot(parseSuppliedCa(request), absentGrace(request), random, now);
     }
 
-    private Optional<CertificateAuthority> own(RotateRootRequest request) throws RejectedException {
+    private Optional<CertificateAuthority> parseSuppliedCa(RotateRootRequest request) throws RejectedException {
         if (request.getRootCertificate().isEmpty() && request.getRootKey().isEmpty()) {
             return Optional.empty();
         }
@@ -37,7 +37,7 @@ public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
             return Optional.of(CertificateAuthority.ofOperator(request.getRootCertificate().toByteArray(),
                     request.getRootKey().toByteArray(), wallTime.instant()));
         } catch (IllegalArgumentException e) {
-            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.message(e));
         }
     }
 
@@ -47,8 +47,8 @@ public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
         }
         RequestChecks.require(Durations.isValid(request.getAbsentGrace()), "absent grace: is no duration");
         Duration grace = Duration.ofMillis(Durations.toMillis(request.getAbsentGrace()));
-        RequestChecks.require(!grace.isNegative() && grace.compareTo(LONGEST_GRACE) <= 0,
-                "absent grace: must be from 0s to " + LONGEST_GRACE.toHours() + "h (30 days)");
+        RequestChecks.require(!grace.isNegative() && grace.compareTo(MAX_GRACE) <= 0,
+                "absent grace: must be from 0s to " + MAX_GRACE.toHours() + "h (30 days)");
         return grace;
     }
 }

@@ -20,16 +20,16 @@ import java.util.Optional;
 /** Builds the operator's view of the cluster's root CA, without its key. */
 public final class RootViews {
 
-    private static final int MOST_AWAITED_SHOWN = 100;
+    private static final int MAX_AWAITED_NODES = 100;
 
     private RootViews() {}
 
     /** Returns the view at the given state time. */
     public static RootView of(ClusterState state, long nowMillis) {
         ClusterTrust trust = state.cluster().map(Cluster::getTrust).orElse(ClusterTrust.getDefaultInstance());
-        List<Node> awaited = RootRotationRule.awaited(state);
-        List<Node> nodes = state.nodes().stream().filter(RootRotationRule::belongs).toList();
-        ByteString digest = digest(trust);
+        List<Node> awaited = RootRotationRule.awaitedNodes(state);
+        List<Node> nodes = state.nodes().stream().filter(RootRotationRule::isMember).toList();
+        ByteString digest = signingRootDigest(trust);
         RootView.Builder view = RootView.newBuilder()
                 .setCertificate(trust.getRootCertificate())
                 .setNodes(nodes.size())
@@ -40,7 +40,7 @@ public final class RootViews {
             RootRotation rotation = trust.getRotation();
             view.setCertificate(rotation.getRootCertificate())
                     .setReplacing(true)
-                    .addAllAwaited(awaited.stream().limit(MOST_AWAITED_SHOWN).map(RootViews::view).toList())
+                    .addAllAwaited(awaited.stream().limit(MAX_AWAITED_NODES).map(RootViews::awaitedNode).toList())
                     .setAbsentGraceLeft(Durations.fromMillis(
                             Math.max(0, rotation.getAbsentUntilClockMillis() - nowMillis)));
         }
@@ -48,23 +48,23 @@ public final class RootViews {
     }
 
     /** Returns the validity period of the signing root if that root is not valid at {@code now}; otherwise empty. */
-    public static Optional<String> datesOfOneNotGood(ClusterState state, Instant now) {
+    public static Optional<String> validityPeriodIfInvalid(ClusterState state, Instant now) {
         try {
-            RootCertificate root = ClusterAuthority.of(state).authority().root();
-            return root.isGood(now) ? Optional.empty() : Optional.of(root.dates());
+            RootCertificate root = ClusterAuthority.of(state).signingCa().root();
+            return root.isValidAt(now) ? Optional.empty() : Optional.of(root.formatValidity());
         } catch (RejectedException e) {
             return Optional.empty(); // There is no cluster yet.
         }
     }
 
     /** Returns the SHA-256 digest of the signing root. */
-    static ByteString digest(ClusterTrust trust) {
+    static ByteString signingRootDigest(ClusterTrust trust) {
         return trust.hasRotation()
                 ? trust.getRotation().getRootDigest()
                 : ByteString.copyFrom(Certificates.sha256(trust.getRootCertificate().toByteArray()));
     }
 
-    private static AwaitedNode view(Node node) {
+    private static AwaitedNode awaitedNode(Node node) {
         return AwaitedNode.newBuilder().setId(node.getId()).setName(node.getName()).setState(node.getState()).build();
     }
 }

@@ -34,27 +34,27 @@ import java.util.random.RandomGenerator;
  * @param random a secure source of keys and secrets
  * @param now wall-clock time
  */
-public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrace, RandomGenerator random, Instant now)
+public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration absentGrace, RandomGenerator random, Instant now)
         implements
             Decision<RotateRootResponse> {
 
     @Override
     public DecisionResult<RotateRootResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        ClusterAuthority present = ClusterAuthority.of(pending);
-        requireThatAllCanFollow(pending);
+        ClusterAuthority current = ClusterAuthority.of(pending);
+        requireRotationSupport(pending);
         CertificateAuthority next =
-                own.orElseGet(() -> CertificateAuthority.create(present.clusterId(), random, now));
+                suppliedCa.orElseGet(() -> CertificateAuthority.create(current.clusterId(), random, now));
         ByteString root = ByteString.copyFrom(next.root().encoded());
-        RequestChecks.require(!root.equals(present.signingRoot()) && !root.equals(present.outgoingRoot()),
+        RequestChecks.require(!root.equals(current.signingRoot()) && !root.equals(current.outgoingRoot()),
                 "root certificate: is the cluster's already");
-        OutgoingRoot outgoing = present.trusted().standBehind(next.root(), random, now);
-        Cluster.Builder cluster = present.cluster().toBuilder();
+        OutgoingRoot outgoing = current.trustedCa().crossSign(next.root(), random, now);
+        Cluster.Builder cluster = current.cluster().toBuilder();
         cluster.getTrustBuilder()
                 .setRotation(RootRotation.newBuilder()
                         .setRootCertificate(root)
                         .setRootKey(ByteString.copyFrom(next.encodedKey()))
                         .setRootDigest(ByteString.copyFrom(next.root().digest()))
-                        .setCrossCertificate(ByteString.copyFrom(Certificates.encoded(outgoing.cross())))
+                        .setCrossCertificate(ByteString.copyFrom(Certificates.encoded(outgoing.crossCertificate())))
                         .setWorkerSecret(JoinToken.newSecret(random))
                         .setManagerSecret(JoinToken.newSecret(random))
                         .setBegunClockMillis(nowMillis)
@@ -70,15 +70,15 @@ public record RotateRoot(Optional<CertificateAuthority> own, Duration absentGrac
     }
 
     /** A node of an older version would not trust any certificate issued by the new root. */
-    private static void requireThatAllCanFollow(ClusterState state) throws RejectedException {
-        Optional<Node> silent = state.nodes()
+    private static void requireRotationSupport(ClusterState state) throws RejectedException {
+        Optional<Node> unconfirmed = state.nodes()
                 .stream()
-                .filter(RootRotationRule::belongs)
+                .filter(RootRotationRule::isMember)
                 .filter(node -> node.hasManager() || node.getState() == NodeState.NODE_STATE_READY)
                 .filter(node -> node.getEnrolment().getRootDigest().isEmpty())
                 .findFirst();
-        if (silent.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + silent.get().getName()
+        if (unconfirmed.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + unconfirmed.get().getName()
                     + " has not said yet that it can follow: if it has just joined try again in a moment, else update"
                     + " Mure there first, or remove the node if it is gone");
         }

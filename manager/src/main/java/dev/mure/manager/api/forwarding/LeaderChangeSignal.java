@@ -13,22 +13,22 @@ import java.util.concurrent.TimeoutException;
 public final class LeaderChangeSignal {
 
     /** Its only party is the signalling thread, so each signal starts a new phase. */
-    private final Phaser phases = new Phaser(1);
+    private final Phaser phaser = new Phaser(1);
 
     /** Signals that there is a new leader, or none. Never blocks. */
-    public void tell() {
-        int _ = phases.arrive();
+    public void signal() {
+        int _ = phaser.arrive();
     }
 
     /** Returns a token for the signals so far, to pass to {@link #await}. */
-    int latest() {
-        return phases.getPhase();
+    int generation() {
+        return phaser.getPhase();
     }
 
     /** Waits for a signal after the given generation, or until the timeout elapses. */
-    void await(int seen, Duration atMost) throws InterruptedException {
+    void await(int seenGeneration, Duration timeout) throws InterruptedException {
         try {
-            int _ = phases.awaitAdvanceInterruptibly(seen, atMost.toNanos(), TimeUnit.NANOSECONDS);
+            int _ = phaser.awaitAdvanceInterruptibly(seenGeneration, timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             // Checking again without a signal is harmless.
         }

@@ -42,21 +42,21 @@ public final class LeaderClient {
      * Interval at which the leader is probed for its term while a response is pending. After two missed probes the
      * leader is considered dead.
      */
-    private static final Duration PROBE_PERIOD = Duration.ofMillis(400);
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(400);
 
-    private static final int PROBES_MISSED = 2;
+    private static final int MAX_MISSED_PROBES = 2;
 
     /** The outcome of a request to the leader. */
     public sealed interface Outcome<R> {
 
         /** The leader's response. */
-        record Answered<R>(R message) implements Outcome<R> {}
+        record Succeeded<R>(R message) implements Outcome<R> {}
 
         /** The leader returned an error, or the outcome is unknown. */
         record Failed<R>(Status status, Metadata trailers) implements Outcome<R> {}
 
         /** The request was definitely not applied. */
-        record NotTaken<R>(String why) implements Outcome<R> {}
+        record NotApplied<R>(String reason) implements Outcome<R> {}
     }
 
     private final String selfId;
@@ -77,7 +77,7 @@ public final class LeaderClient {
     }
 
     /** True if this manager is the elected leader. Its term may not be open yet, or may already be closed. */
-    boolean isHere() {
+    boolean isSelfElected() {
         return leadership.leaderId().filter(selfId::equals).isPresent();
     }
 
@@ -95,43 +95,43 @@ public final class LeaderClient {
      * Calls the leader with this manager's own identity. Runs in the caller's context, whose deadline and cancellation
      * apply.
      */
-    public <Q, R> Outcome<R> ask(MethodDescriptor<Q, R> method, Q request, Duration timeout)
+    public <Q, R> Outcome<R> call(MethodDescriptor<Q, R> method, Q request, Duration timeout)
             throws InterruptedException {
         Optional<String> address = address();
-        return address.isPresent() ? ask(address.get(), method, request, timeout, new Metadata()) : nobody();
+        return address.isPresent() ? call(address.get(), method, request, timeout, new Metadata()) : noLeader();
     }
 
     /**
      * Forwards the current caller's request, unless it has fields that the leader does not support and would silently
      * store.
      */
-    <Q, R> Outcome<R> passOn(MethodDescriptor<Q, R> method, Q request, Duration timeout) throws InterruptedException {
+    <Q, R> Outcome<R> forward(MethodDescriptor<Q, R> method, Q request, Duration timeout) throws InterruptedException {
         // Resolve the leader only once, because the next leader may have a lower feature level.
         Optional<String> address = address();
         if (address.isEmpty()) {
-            return nobody();
+            return noLeader();
         }
-        NewFields wanted = NewFields.in((Message) request);
-        if (wanted.level() > FeatureLevel.FIRST) {
-            Optional<Outcome<R>> refused = requireKnown(wanted, address.get());
-            if (refused.isPresent()) {
-                return refused.get();
+        NewFields newFields = NewFields.of((Message) request);
+        if (newFields.level() > FeatureLevel.FIRST) {
+            Optional<Outcome<R>> rejection = checkFeatureLevel(newFields, address.get());
+            if (rejection.isPresent()) {
+                return rejection.get();
             }
         }
         Metadata headers = new Metadata();
-        headers.put(Caller.HEADER, Caller.current().header());
-        return ask(address.get(), method, request, timeout, headers);
+        headers.put(Caller.HEADER, Caller.current().headerValue());
+        return call(address.get(), method, request, timeout, headers);
     }
 
-    private <R> Optional<Outcome<R>> requireKnown(NewFields wanted, String address) {
+    private <R> Optional<Outcome<R>> checkFeatureLevel(NewFields newFields, String address) {
         try {
-            int known = FeatureLevel.of(term(channels.to(address)).getFeatureLevel());
-            return known >= wanted.level()
+            int leaderLevel = FeatureLevel.of(queryTerm(channels.to(address)).getFeatureLevel());
+            return leaderLevel >= newFields.level()
                     ? Optional.empty()
                     : Optional.of(new Outcome.Failed<>(Status.FAILED_PRECONDITION.withDescription(
-                            wanted.summary() + ": needs a newer version on " + nameAt(address)), new Metadata()));
+                            newFields.summary() + ": needs a newer version on " + nameAt(address)), new Metadata()));
         } catch (StatusRuntimeException e) {
-            return Optional.of(new Outcome.NotTaken<>("the leader at " + address + " does not answer"));
+            return Optional.of(new Outcome.NotApplied<>("the leader at " + address + " does not answer"));
         }
     }
 
@@ -145,102 +145,102 @@ public final class LeaderClient {
                 .orElse(address);
     }
 
-    private <R> Outcome<R> nobody() {
-        return new Outcome.NotTaken<>(leadership.leaderId().isEmpty()
+    private <R> Outcome<R> noLeader() {
+        return new Outcome.NotApplied<>(leadership.leaderId().isEmpty()
                 ? "none is known; is a majority of the managers running?"
                 : "this manager no longer leads and knows no other");
     }
 
-    private <Q, R> Outcome<R> ask(String address, MethodDescriptor<Q, R> method, Q request, Duration timeout,
+    private <Q, R> Outcome<R> call(String address, MethodDescriptor<Q, R> method, Q request, Duration timeout,
             Metadata headers) throws InterruptedException {
         Channel channel = channels.to(address);
         headers.put(FORWARDED, "1");
         SentTracer sent = new SentTracer();
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .withStreamTracerFactory(sent);
-        ListenableFuture<R> answer = ClientCalls.futureUnaryCall(
+        ListenableFuture<R> response = ClientCalls.futureUnaryCall(
                 ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers))
                         .newCall(method, options),
                 request);
         try {
-            return new Outcome.Answered<>(awaited(answer, channel, address));
+            return new Outcome.Succeeded<>(awaitResponse(response, channel, address));
         } catch (ExecutionException e) {
-            return failed(address, e, sent.happened());
+            return classifyFailure(address, e, sent.wasSent());
         } catch (CancellationException e) {
-            return unknown("the leader at " + address + " stopped answering");
+            return unknownOutcome("the leader at " + address + " stopped answering");
         } finally {
-            answer.cancel(true);
+            response.cancel(true);
         }
     }
 
-    private <R> R awaited(ListenableFuture<R> answer, Channel channel, String address)
+    private <R> R awaitResponse(ListenableFuture<R> response, Channel channel, String address)
             throws InterruptedException, ExecutionException {
         int missed = 0;
         while (true) {
             try {
-                return answer.get(PROBE_PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+                return response.get(PROBE_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
             } catch (TimeoutException e) {
-                missed = answers(channel) ? 0 : missed + 1;
+                missed = isAlive(channel) ? 0 : missed + 1;
                 // If this manager no longer considers it the leader, one missed probe is enough.
-                if (missed == PROBES_MISSED || (missed > 0 && !address().equals(Optional.of(address)))) {
-                    answer.cancel(true);
+                if (missed == MAX_MISSED_PROBES || (missed > 0 && !address().equals(Optional.of(address)))) {
+                    response.cancel(true);
                 }
             }
         }
     }
 
     /** True if the remote manager is alive: any response counts. */
-    private static boolean answers(Channel channel) {
+    private static boolean isAlive(Channel channel) {
         try {
-            GetTermResponse _ = term(channel);
+            GetTermResponse _ = queryTerm(channel);
             return true;
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
         }
     }
 
-    private static GetTermResponse term(Channel channel) {
+    private static GetTermResponse queryTerm(Channel channel) {
         return ClientCalls.blockingUnaryCall(channel, PeerGrpc.getGetTermMethod(),
-                CallOptions.DEFAULT.withDeadlineAfter(PROBE_PERIOD.toMillis(), TimeUnit.MILLISECONDS),
+                CallOptions.DEFAULT.withDeadlineAfter(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS),
                 GetTermRequest.getDefaultInstance());
     }
 
-    private static <R> Outcome<R> failed(String address, ExecutionException e, boolean sent) {
+    private static <R> Outcome<R> classifyFailure(String address, ExecutionException e, boolean sent) {
         Status status = Status.fromThrowable(e);
         Metadata trailers = Statuses.trailers(e);
-        if (Statuses.saysNotLeading(status, trailers)) {
-            return new Outcome.NotTaken<>("the manager at " + address + " does not lead any more");
+        if (Statuses.isNotLeading(status, trailers)) {
+            return new Outcome.NotApplied<>("the manager at " + address + " does not lead any more");
         }
         if (status.getCode() != Status.Code.UNAVAILABLE) {
             return new Outcome.Failed<>(status, trailers);
         }
         return sent
-                ? unknown("the connection to the leader at " + address + " broke")
-                : new Outcome.NotTaken<>("the leader at " + address + " can't be reached");
+                ? unknownOutcome("the connection to the leader at " + address + " broke")
+                : new Outcome.NotApplied<>("the leader at " + address + " can't be reached");
     }
 
-    private static <R> Outcome<R> unknown(String why) {
-        StatusRuntimeException unknown = Statuses.of(new OutcomeUnknownException(why));
-        return new Outcome.Failed<>(unknown.getStatus(), Statuses.trailers(unknown));
+    private static <R> Outcome<R> unknownOutcome(String reason) {
+        StatusRuntimeException error = Statuses.of(new OutcomeUnknownException(reason));
+        return new Outcome.Failed<>(error.getStatus(), Statuses.trailers(error));
     }
 
     /** Detects whether the request may have left this process. */
     private static final class SentTracer extends ClientStreamTracer.Factory {
 
-        private final AtomicBoolean created = new AtomicBoolean();
+        private final AtomicBoolean messageSent = new AtomicBoolean();
 
         @Override
         public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
             return new ClientStreamTracer() {
                 @Override
                 public void outboundMessage(int sequence) {
-                    created.set(true);
+                    messageSent.set(true);
                 }
             };
         }
 
-        boolean happened() {
-            return created.get();
+        boolean wasSent() {
+            return messageSent.get();
         }
     }
 }

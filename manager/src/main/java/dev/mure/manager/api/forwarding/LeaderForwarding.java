@@ -31,23 +31,23 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderForwarding implements ServerInterceptor {
 
     /** Upper bound of {@link #timeLeft}; also applies to callers without a deadline. */
-    static final Duration LONGEST = Duration.ofSeconds(20);
+    static final Duration MAX_TIME_LEFT = Duration.ofSeconds(20);
 
     /**
      * Delay before a retry without a leader change, because not every failure to reach the leader is followed by a
      * signal.
      */
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(25);
 
     /**
      * Maximum time that a forwarded request waits for this manager's term to open, so that the sender can try another
      * manager.
      */
-    private static final Duration BEGINNING = Duration.ofMillis(250);
+    private static final Duration TERM_OPEN_TIMEOUT = Duration.ofMillis(250);
 
     private final Decisions decisions;
     private final LeaderClient leader;
-    private final LeaderChangeSignal news;
+    private final LeaderChangeSignal leaderChanges;
     private final Quorum quorum;
     private final Duration timeout;
 
@@ -57,10 +57,10 @@ public final class LeaderForwarding implements ServerInterceptor {
      * @param quorum while it is lost, requests do not wait for a leader
      * @param timeout how long a request may wait for a leader
      */
-    public LeaderForwarding(Decisions decisions, LeaderClient leader, LeaderChangeSignal news, Quorum quorum, Duration timeout) {
+    public LeaderForwarding(Decisions decisions, LeaderClient leader, LeaderChangeSignal leaderChanges, Quorum quorum, Duration timeout) {
         this.decisions = decisions;
         this.leader = leader;
-        this.news = news;
+        this.leaderChanges = leaderChanges;
         this.quorum = quorum;
         this.timeout = timeout;
     }
@@ -68,22 +68,22 @@ public final class LeaderForwarding implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
             ServerCallHandler<Q, R> next) {
-        if (!MethodRules.leaderAnswers(MethodSchema.of(call.getMethodDescriptor()))) {
+        if (!MethodRules.requiresLeader(MethodSchema.of(call.getMethodDescriptor()))) {
             return next.startCall(call, headers);
         }
         // Request one more message than a unary call may have, so that a second one is delivered too.
         call.request(2);
-        return new Collecting<>(call, headers, next);
+        return new ForwardingListener<>(call, headers, next);
     }
 
     /** Waits for the complete request, then handles it on the caller's (virtual) thread. */
-    private final class Collecting<Q, R> extends ServerCall.Listener<Q> {
+    private final class ForwardingListener<Q, R> extends ServerCall.Listener<Q> {
         private final ServerCall<Q, R> call;
         private final Metadata headers;
         private final ServerCallHandler<Q, R> next;
         private @Nullable Q request;
 
-        Collecting(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        ForwardingListener(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
             this.call = call;
             this.headers = headers;
             this.next = next;
@@ -96,13 +96,13 @@ public final class LeaderForwarding implements ServerInterceptor {
 
         @Override
         public void onHalfClose() {
-            Q whole = request;
-            if (whole == null) {
+            Q requestMessage = request;
+            if (requestMessage == null) {
                 call.close(Status.INVALID_ARGUMENT.withDescription("the request has no message"), new Metadata());
                 return;
             }
             try {
-                answer(whole).replay(call);
+                buildResponse(requestMessage).replay(call);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 StatusRuntimeException unknown = Statuses.of(new OutcomeUnknownException("this manager is stopping"));
@@ -110,61 +110,61 @@ public final class LeaderForwarding implements ServerInterceptor {
             }
         }
 
-        private Answer<R> answer(Q whole) throws InterruptedException {
-            boolean passedOn = headers.containsKey(LeaderClient.FORWARDED);
-            Deadline deadline = Deadline.in(waiting(passedOn ? BEGINNING : timeout, timeLeft()));
+        private Response<R> buildResponse(Q requestMessage) throws InterruptedException {
+            boolean forwarded = headers.containsKey(LeaderClient.FORWARDED);
+            Deadline deadline = Deadline.after(waitBudget(forwarded ? TERM_OPEN_TIMEOUT : timeout, timeLeft()));
             while (true) {
-                int seen = news.latest();
-                String why;
-                if (decisions.leading()) {
-                    Answer<R> here = here(whole);
-                    if (!Statuses.saysNotLeading(here.status, here.trailers)) {
-                        return here;
+                int generation = leaderChanges.generation();
+                String lastFailure;
+                if (decisions.isLeader()) {
+                    Response<R> local = handleLocally(requestMessage);
+                    if (!Statuses.isNotLeading(local.status, local.trailers)) {
+                        return local;
                     }
-                    why = Objects.requireNonNullElse(here.status.getDescription(), "this manager no longer leads");
-                } else if (passedOn) {
-                    if (!leader.isHere()) {
+                    lastFailure = Objects.requireNonNullElse(local.status.getDescription(), "this manager no longer leads");
+                } else if (forwarded) {
+                    if (!leader.isSelfElected()) {
                         return notLeading("the request was passed on to a manager that does not lead");
                     }
-                    why = "this manager is elected and has not begun";
+                    lastFailure = "this manager is elected and has not begun";
                 } else {
-                    switch (leader.passOn(call.getMethodDescriptor(), whole, timeLeft())) {
-                        case LeaderClient.Outcome.Answered<R>(R message) -> {
-                            return new Answer<>(new Metadata(), Optional.of(message), Status.OK, new Metadata());
+                    switch (leader.forward(call.getMethodDescriptor(), requestMessage, timeLeft())) {
+                        case LeaderClient.Outcome.Succeeded<R>(R message) -> {
+                            return new Response<>(new Metadata(), Optional.of(message), Status.OK, new Metadata());
                         }
                         case LeaderClient.Outcome.Failed<R>(Status status, Metadata trailers) -> {
-                            return new Answer<>(new Metadata(), Optional.empty(), status, trailers);
+                            return new Response<>(new Metadata(), Optional.empty(), status, trailers);
                         }
-                        case LeaderClient.Outcome.NotTaken<R>(String reason) -> why = reason;
+                        case LeaderClient.Outcome.NotApplied<R>(String reason) -> lastFailure = reason;
                     }
                 }
-                Optional<String> lost = quorum.lost();
+                Optional<String> lost = quorum.lossReason();
                 if (lost.isPresent()) {
                     return quorumLost(lost.get());
                 }
-                if (deadline.isOver() || timeLeft().isZero() || call.isCancelled()) {
-                    return notLeading("no leader: " + why + "; try again");
+                if (deadline.isExpired() || timeLeft().isZero() || call.isCancelled()) {
+                    return notLeading("no leader: " + lastFailure + "; try again");
                 }
-                news.await(seen, LOOK_AGAIN);
+                leaderChanges.await(generation, RETRY_DELAY);
             }
         }
 
-        private Answer<R> here(Q whole) {
+        private Response<R> handleLocally(Q requestMessage) {
             CapturingCall<Q, R> capturing = new CapturingCall<>(call);
             ServerCall.Listener<Q> listener = next.startCall(capturing, headers);
-            listener.onMessage(whole);
+            listener.onMessage(requestMessage);
             listener.onHalfClose();
-            return capturing.answer();
+            return capturing.buildResponse();
         }
 
-        private static <R> Answer<R> quorumLost(String line) {
-            StatusException lost = Statuses.quorumLost(line);
-            return new Answer<>(new Metadata(), Optional.empty(), lost.getStatus(), Statuses.trailers(lost));
+        private static <R> Response<R> quorumLost(String description) {
+            StatusException lost = Statuses.quorumLost(description);
+            return new Response<>(new Metadata(), Optional.empty(), lost.getStatus(), Statuses.trailers(lost));
         }
 
-        private static <R> Answer<R> notLeading(String line) {
-            return new Answer<>(new Metadata(), Optional.empty(), Status.UNAVAILABLE.withDescription(line),
-                    Statuses.notTaken());
+        private static <R> Response<R> notLeading(String description) {
+            return new Response<>(new Metadata(), Optional.empty(), Status.UNAVAILABLE.withDescription(description),
+                    Statuses.notLeadingTrailers());
         }
     }
 
@@ -172,21 +172,21 @@ public final class LeaderForwarding implements ServerInterceptor {
      * Returns how long a request may wait for a leader, or for another precondition. A quarter of the caller's time is
      * reserved, so that the caller receives a definite rejection instead of timing out with an unknown outcome.
      */
-    public static Duration waiting(Duration timeout, Duration timeLeft) {
-        Duration most = timeLeft.dividedBy(4).multipliedBy(3);
-        return timeout.compareTo(most) < 0 ? timeout : most;
+    public static Duration waitBudget(Duration timeout, Duration timeLeft) {
+        Duration max = timeLeft.dividedBy(4).multipliedBy(3);
+        return timeout.compareTo(max) < 0 ? timeout : max;
     }
 
     /** Returns the time left until the caller's deadline, at most {@link #MAX_TIME_LEFT}. */
     public static Duration timeLeft() {
         return Optional.ofNullable(Context.current().getDeadline())
-                .map(callers -> Math.max(0, callers.timeRemaining(TimeUnit.NANOSECONDS)))
-                .filter(left -> left < LONGEST.toNanos())
+                .map(deadline -> Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS)))
+                .filter(left -> left < MAX_TIME_LEFT.toNanos())
                 .map(Duration::ofNanos)
-                .orElse(LONGEST);
+                .orElse(MAX_TIME_LEFT);
     }
 
-    private record Answer<R>(Metadata headers, Optional<R> message, Status status, Metadata trailers) {
+    private record Response<R>(Metadata headers, Optional<R> message, Status status, Metadata trailers) {
 
         void replay(ServerCall<?, R> call) {
             if (call.isCancelled()) {
@@ -204,7 +204,7 @@ public final class LeaderForwarding implements ServerInterceptor {
     private static final class CapturingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         private Metadata headers = new Metadata();
         private Optional<R> message = Optional.empty();
-        private @Nullable Answer<R> answer;
+        private @Nullable Response<R> response;
 
         CapturingCall(ServerCall<Q, R> call) {
             super(call);
@@ -227,15 +227,15 @@ public final class LeaderForwarding implements ServerInterceptor {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            answer = new Answer<>(headers, message, status, trailers);
+            response = new Response<>(headers, message, status, trailers);
         }
 
-        Answer<R> answer() {
-            return answer == null
-                    ? new Answer<>(headers, Optional.empty(),
+        Response<R> buildResponse() {
+            return response == null
+                    ? new Response<>(headers, Optional.empty(),
                             Status.INTERNAL.withDescription("the request was not answered"),
                             new Metadata())
-                    : answer;
+                    : response;
         }
     }
 }

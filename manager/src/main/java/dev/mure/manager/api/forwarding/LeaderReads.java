@@ -25,20 +25,20 @@ import java.util.concurrent.TimeoutException;
 public final class LeaderReads implements ClusterReads {
 
     /** Delay before a retry without a leader change. */
-    private static final Duration LOOK_AGAIN = Duration.ofMillis(25);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(25);
     /**
      * Timeout of one attempt. A confirmation takes one round trip, and an unresponsive leader must not use up the whole
      * timeout.
      */
-    private static final Duration ONE_TRY = Duration.ofMillis(1_500);
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofMillis(1_500);
 
     private final Decisions decisions;
     private final ReadIndex readIndex;
     private final LeaderClient leader;
-    private final LeaderChangeSignal news;
+    private final LeaderChangeSignal leaderChanges;
     private final AppliedState state;
     private final Quorum quorum;
-    private final Duration patience;
+    private final Duration leaderTimeout;
 
     /**
      * Creates the reads of one manager.
@@ -47,39 +47,39 @@ public final class LeaderReads implements ClusterReads {
      * @param quorum while it is lost, reads do not wait for a leader
      * @param timeout how long a read may wait for a leader
      */
-    public LeaderReads(Decisions decisions, ReadIndex readIndex, LeaderClient leader, LeaderChangeSignal news,
+    public LeaderReads(Decisions decisions, ReadIndex readIndex, LeaderClient leader, LeaderChangeSignal leaderChanges,
             AppliedState state, Quorum quorum, Duration timeout) {
         this.decisions = decisions;
         this.readIndex = readIndex;
         this.leader = leader;
-        this.news = news;
+        this.leaderChanges = leaderChanges;
         this.state = state;
         this.quorum = quorum;
-        this.patience = timeout;
+        this.leaderTimeout = timeout;
     }
 
     @Override
     public ClusterState linearizable(Duration timeout) throws StatusException, InterruptedException {
-        Deadline end = Deadline.in(timeout);
-        Deadline timeoutEnd = Deadline.in(LeaderForwarding.waiting(patience, timeout));
+        Deadline deadline = Deadline.after(timeout);
+        Deadline leaderDeadline = Deadline.after(LeaderForwarding.waitBudget(leaderTimeout, timeout));
         while (true) {
-            int seen = news.latest();
-            String why;
+            int generation = leaderChanges.generation();
+            String reason;
             try {
-                long index = confirmed(end.left(ONE_TRY));
-                return state.awaitLog(index, end.left());
+                long index = confirmReadIndex(deadline.remaining(ATTEMPT_TIMEOUT));
+                return state.awaitLog(index, deadline.remaining());
             } catch (NotLeadingException | TimeoutException e) {
-                why = e.getMessage();
+                reason = e.getMessage();
             }
-            Optional<String> lost = quorum.lost();
+            Optional<String> lost = quorum.lossReason();
             if (lost.isPresent()) {
                 throw Statuses.quorumLost(lost.get());
             }
-            if (timeoutEnd.isOver()) {
-                throw Status.UNAVAILABLE.withDescription("no leader: " + why + "; try again, or ask for a stale answer")
+            if (leaderDeadline.isExpired()) {
+                throw Status.UNAVAILABLE.withDescription("no leader: " + reason + "; try again, or ask for a stale answer")
                         .asException(new Metadata());
             }
-            news.await(seen, LOOK_AGAIN);
+            leaderChanges.await(generation, RETRY_DELAY);
         }
     }
 
@@ -98,16 +98,16 @@ public final class LeaderReads implements ClusterReads {
         return quorum.leaderlessSince();
     }
 
-    private long confirmed(Duration timeout) throws NotLeadingException, TimeoutException, InterruptedException {
-        if (decisions.leading()) {
+    private long confirmReadIndex(Duration timeout) throws NotLeadingException, TimeoutException, InterruptedException {
+        if (decisions.isLeader()) {
             return readIndex.confirm(timeout);
         }
-        return switch (leader.ask(PeerGrpc.getGetReadIndexMethod(), GetReadIndexRequest.getDefaultInstance(),
+        return switch (leader.call(PeerGrpc.getGetReadIndexMethod(), GetReadIndexRequest.getDefaultInstance(),
                 timeout)) {
-            case LeaderClient.Outcome.Answered<GetReadIndexResponse>(GetReadIndexResponse answer) -> answer.getIndex();
+            case LeaderClient.Outcome.Succeeded<GetReadIndexResponse>(GetReadIndexResponse response) -> response.getIndex();
             case LeaderClient.Outcome.Failed<GetReadIndexResponse>(Status status, Metadata trailers) ->
                     throw new NotLeadingException("the leader did not confirm the read: " + status.getCode());
-            case LeaderClient.Outcome.NotTaken<GetReadIndexResponse>(String why) -> throw new NotLeadingException(why);
+            case LeaderClient.Outcome.NotApplied<GetReadIndexResponse>(String reason) -> throw new NotLeadingException(reason);
         };
     }
 }

@@ -22,19 +22,19 @@ import java.util.function.LongSupplier;
  */
 public final class ManagerChannels implements AutoCloseable {
 
-    private static final Duration UNUSED_AFTER = Duration.ofMinutes(5);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
     /** The minimum that gRPC allows. The probes of {@link LeaderClient} detect a dead manager sooner. */
     private static final Duration KEEPALIVE = Duration.ofSeconds(10);
     private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(1);
 
-    private record Pooled(ManagedChannel channel, long usedNanos) {}
+    private record PooledChannel(ManagedChannel channel, long lastUsedNanos) {}
 
     private final SslContext tls;
     private final LongSupplier nanoTime;
     private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("manager-channel-", 0).factory());
-    private final Map<String, Pooled> pool = new HashMap<>();
+    private final Map<String, PooledChannel> pool = new HashMap<>();
     private boolean closed;
 
     /**
@@ -58,23 +58,23 @@ public final class ManagerChannels implements AutoCloseable {
             throw new IllegalStateException("the channels to managers are closed");
         }
         long now = nanoTime.getAsLong();
-        closeUnused(now);
-        Pooled known = pool.get(address);
+        closeIdle(now);
+        PooledChannel existing = pool.get(address);
         ManagedChannel channel;
-        if (known == null) {
+        if (existing == null) {
             channel = connect(address);
-        } else if (known.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            known.channel.shutdown();
+        } else if (existing.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            existing.channel.shutdown();
             channel = connect(address);
         } else {
-            channel = known.channel;
+            channel = existing.channel;
         }
-        pool.put(address, new Pooled(channel, now));
+        pool.put(address, new PooledChannel(channel, now));
         return channel;
     }
 
     private ManagedChannel connect(String address) {
-        return ManagerConnection.to(address, tls)
+        return ManagerConnection.channelBuilder(address, tls)
                 .executor(executor)
                 .keepAliveTime(KEEPALIVE.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -84,12 +84,12 @@ public final class ManagerChannels implements AutoCloseable {
                 .build();
     }
 
-    private void closeUnused(long now) {
-        for (Iterator<Pooled> all = pool.values().iterator(); all.hasNext();) {
-            Pooled pooled = all.next();
-            if (now - pooled.usedNanos > UNUSED_AFTER.toNanos()) {
+    private void closeIdle(long now) {
+        for (Iterator<PooledChannel> iterator = pool.values().iterator(); iterator.hasNext();) {
+            PooledChannel pooled = iterator.next();
+            if (now - pooled.lastUsedNanos > IDLE_TIMEOUT.toNanos()) {
                 pooled.channel.shutdown();
-                all.remove();
+                iterator.remove();
             }
         }
     }

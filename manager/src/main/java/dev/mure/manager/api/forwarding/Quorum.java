@@ -13,7 +13,7 @@ public interface Quorum {
      * Returns a one-line message that names the unreachable managers; empty while a leader is known or enough managers
      * are reachable to elect one.
      */
-    Optional<String> lost();
+    Optional<String> lossReason();
 
     /** Returns the wall-clock time since which this manager has known no leader; empty while it knows one. */
     Optional<Instant> leaderlessSince();
@@ -22,5 +22,5 @@ public interface Quorum {
      * Returns the wall-clock time since which the given manager has been unreachable; empty if it is reachable or is
      * this manager.
      */
-    Optional<Instant> silentSince(String nodeId);
+    Optional<Instant> unreachableSince(String nodeId);
 }

@@ -38,13 +38,13 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl implements ServerInterceptor {
 
     private static final Attributes.Key<Peer> PEER = Attributes.Key.create("mure-peer");
-    private static final Attributes.Key<Boolean> TOO_MANY = Attributes.Key.create("mure-too-many-connections");
+    private static final Attributes.Key<Boolean> TOO_MANY_CONNECTIONS = Attributes.Key.create("mure-too-many-connections");
     /** The method called by nodes that have no certificate yet, or no valid one. */
-    private static final String ENROLMENT = EnrolmentGrpc.getIssueCertificateMethod().getFullMethodName();
+    private static final String ENROLMENT_METHOD = EnrolmentGrpc.getIssueCertificateMethod().getFullMethodName();
 
     private final AppliedState state;
     private final InstantSource wallTime;
-    private final AnonymousRateLimiter unknown;
+    private final AnonymousRateLimiter anonymousLimiter;
     private final ConnectionCounts connections = new ConnectionCounts();
 
     /**
@@ -56,19 +56,19 @@ public final class AccessControl implements ServerInterceptor {
     public AccessControl(AppliedState state, InstantSource wallTime, LongSupplier nanoTime) {
         this.state = state;
         this.wallTime = wallTime;
-        unknown = new AnonymousRateLimiter(nanoTime);
+        anonymousLimiter = new AnonymousRateLimiter(nanoTime);
     }
 
     /**
      * Returns an interceptor that trusts the caller given by {@link Caller#headers}. Only for services that are
      * reachable solely through a server that authenticates callers itself. A call without the header is anonymous.
      */
-    public static ServerInterceptor named() {
+    public static ServerInterceptor callerFromHeader() {
         return new ServerInterceptor() {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
                     ServerCallHandler<Q, R> next) {
-                return answer(named(headers).orElse(Caller.NOBODY), call, headers, next);
+                return authorize(callerFromHeader(headers).orElse(Caller.NOBODY), call, headers, next);
             }
         };
     }
@@ -80,23 +80,23 @@ public final class AccessControl implements ServerInterceptor {
      */
     public Caller admit(X509Certificate certificate) throws StatusException {
         Peer peer = Peer.of(certificate);
-        Optional<Status> objection = objection(peer).or(() -> removed(peer.caller));
-        if (objection.isPresent()) {
-            throw objection.get().asException();
+        Optional<Status> rejection = checkOperatorCertificate(peer).or(() -> checkNotRemoved(peer.caller));
+        if (rejection.isPresent()) {
+            throw rejection.get().asException();
         }
-        return present(peer);
+        return effectiveCaller(peer);
     }
 
     /**
      * Returns a filter that parses a connection's certificate once for all of its calls, and counts the connections of
      * each peer.
      */
-    ServerTransportFilter peers() {
+    ServerTransportFilter transportFilter() {
         return new ServerTransportFilter() {
             @Override
             public Attributes transportReady(Attributes attributes) {
-                Peer peer = peer(attributes);
-                return attributes.toBuilder().set(PEER, peer).set(TOO_MANY, !connections.opened(peer.name())).build();
+                Peer peer = identifyPeer(attributes);
+                return attributes.toBuilder().set(PEER, peer).set(TOO_MANY_CONNECTIONS, !connections.onOpened(peer.name())).build();
             }
 
             @Override
@@ -104,7 +104,7 @@ public final class AccessControl implements ServerInterceptor {
                 // A connection whose handshake failed has no peer.
                 Peer peer = attributes == null ? null : attributes.get(PEER);
                 if (peer != null) {
-                    connections.closed(peer.name());
+                    connections.onClosed(peer.name());
                 }
             }
         };
@@ -114,59 +114,59 @@ public final class AccessControl implements ServerInterceptor {
     public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
             ServerCallHandler<Q, R> next) {
         Peer peer = Optional.ofNullable(call.getAttributes().get(PEER)).orElse(Peer.UNKNOWN);
-        Caller shown = present(peer);
-        Caller caller = caller(shown, headers);
-        if (!shown.equals(peer.caller) && headers.containsKey(LeaderClient.FORWARDED)) {
-            return refuseWhatWasPassedOn(call);
+        Caller directCaller = effectiveCaller(peer);
+        Caller caller = originalCaller(directCaller, headers);
+        if (!directCaller.equals(peer.caller) && headers.containsKey(LeaderClient.FORWARDED)) {
+            return rejectForwardedCall(call);
         }
-        Optional<Status> objection = excess(call, peer).or(() -> objection(peer))
-                .or(() -> removed(shown))
-                .or(() -> removed(caller));
-        return objection.isPresent() ? refuse(call, objection.get()) : answer(caller, call, headers, next);
+        Optional<Status> rejection = checkLimits(call, peer).or(() -> checkOperatorCertificate(peer))
+                .or(() -> checkNotRemoved(directCaller))
+                .or(() -> checkNotRemoved(caller));
+        return rejection.isPresent() ? reject(call, rejection.get()) : authorize(caller, call, headers, next);
     }
 
-    private static <Q, R> ServerCall.Listener<Q> answer(Caller caller, ServerCall<Q, R> call, Metadata headers,
+    private static <Q, R> ServerCall.Listener<Q> authorize(Caller caller, ServerCall<Q, R> call, Metadata headers,
             ServerCallHandler<Q, R> next) {
         String method = call.getMethodDescriptor().getFullMethodName();
         if (AccessTable.allows(caller.kind(), method)) {
-            return Contexts.interceptCall(Context.current().withValue(Caller.KEY, caller), call, headers, next);
+            return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, caller), call, headers, next);
         }
-        return refuse(call, caller.kind() == Caller.Kind.NOBODY
+        return reject(call, caller.kind() == Caller.Kind.NOBODY
                 ? Status.UNAUTHENTICATED.withDescription(method + " needs a certificate of this cluster")
-                : Status.PERMISSION_DENIED.withDescription(method + " is not for " + caller.words()));
+                : Status.PERMISSION_DENIED.withDescription(method + " is not for " + caller.describe()));
     }
 
     /**
      * Rejects the call as retryable: a demoted manager may not have learned of its demotion yet, and its client has
      * done nothing wrong.
      */
-    private static <Q, R> ServerCall.Listener<Q> refuseWhatWasPassedOn(ServerCall<Q, R> call) {
+    private static <Q, R> ServerCall.Listener<Q> rejectForwardedCall(ServerCall<Q, R> call) {
         call.close(Status.UNAVAILABLE.withDescription("the request was passed on by a node that manages no more"),
-                Statuses.notTaken());
+                Statuses.notLeadingTrailers());
         return new ServerCall.Listener<>() {};
     }
 
-    private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, Status status) {
+    private static <Q, R> ServerCall.Listener<Q> reject(ServerCall<Q, R> call, Status status) {
         call.close(status, new Metadata());
         return new ServerCall.Listener<>() {};
     }
 
     /** Checks the connection and rate limits. Calls that a manager forwards were already counted by that manager. */
-    private Optional<Status> excess(ServerCall<?, ?> call, Peer peer) {
-        if (Boolean.TRUE.equals(call.getAttributes().get(TOO_MANY))) {
+    private Optional<Status> checkLimits(ServerCall<?, ?> call, Peer peer) {
+        if (Boolean.TRUE.equals(call.getAttributes().get(TOO_MANY_CONNECTIONS))) {
             return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription("too many connections of " + peer.name()
-                    + ": at most " + Limits.CONNECTIONS_OF_ONE + " at a time"));
+                    + ": at most " + Limits.CONNECTIONS_PER_PEER + " at a time"));
         }
-        boolean toCount = peer.caller.kind() == Caller.Kind.NOBODY
+        boolean rateLimited = peer.caller.kind() == Caller.Kind.NOBODY
                 || (peer.caller.kind() != Caller.Kind.MANAGER
-                        && call.getMethodDescriptor().getFullMethodName().equals(ENROLMENT));
-        return toCount
-                ? unknown.objection(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+                        && call.getMethodDescriptor().getFullMethodName().equals(ENROLMENT_METHOD));
+        return rateLimited
+                ? anonymousLimiter.check(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
                 : Optional.empty();
     }
 
-    private Optional<Status> removed(Caller caller) {
-        return state.current().nodeRemoved(caller.nodeId())
+    private Optional<Status> checkNotRemoved(Caller caller) {
+        return state.current().isNodeRemoved(caller.nodeId())
                 ? Optional.of(Statuses.removed(caller.nodeId()))
                 : Optional.empty();
     }
@@ -175,24 +175,24 @@ public final class AccessControl implements ServerInterceptor {
      * Checks an operator's certificate for expiry and revocation on every call, because connections are long-lived.
      * Node certificates are not checked: nodes renew them long before they expire, but keep their connections open.
      */
-    private Optional<Status> objection(Peer peer) {
-        if (peer.operatorsCertificate.isEmpty()) {
+    private Optional<Status> checkOperatorCertificate(Peer peer) {
+        if (peer.operatorCertificate.isEmpty()) {
             return Optional.empty();
         }
-        X509Certificate certificate = peer.operatorsCertificate.get();
+        X509Certificate certificate = peer.operatorCertificate.get();
         if (wallTime.instant().isAfter(certificate.getNotAfter().toInstant())) {
             return Optional.of(Status.UNAUTHENTICATED.withDescription(
                     "the certificate of " + peer.caller.operator() + " has expired: ask for another one"));
         }
-        return ClientCertificates.revoked(state.current(), certificate)
+        return ClientCertificates.isRevoked(state.current(), certificate)
                 ? Optional.of(Status.PERMISSION_DENIED.withDescription(
                         "the certificate of " + peer.caller.operator() + " was revoked"))
                 : Optional.empty();
     }
 
     /** Treats a demoted manager as a worker, regardless of its certificate. */
-    private Caller present(Peer peer) {
-        return peer.caller.kind() == Caller.Kind.MANAGER && state.current().keyRevoked(peer.keyDigest)
+    private Caller effectiveCaller(Peer peer) {
+        return peer.caller.kind() == Caller.Kind.MANAGER && state.current().isKeyRevoked(peer.keyDigest)
                 ? peer.caller.asWorker()
                 : peer.caller;
     }
@@ -201,27 +201,27 @@ public final class AccessControl implements ServerInterceptor {
      * Returns the original caller of a forwarded call, otherwise the peer. The forwarding manager may not know yet that
      * the caller was demoted; the leader does.
      */
-    private Caller caller(Caller peer, Metadata headers) {
+    private Caller originalCaller(Caller peer, Metadata headers) {
         if (peer.kind() != Caller.Kind.MANAGER || !headers.containsKey(Caller.HEADER)) {
             return peer;
         }
-        Caller caller = named(headers).orElse(Caller.NOBODY);
+        Caller caller = callerFromHeader(headers).orElse(Caller.NOBODY);
         return caller.kind() == Caller.Kind.MANAGER && state.current().isWorker(caller.nodeId())
                 ? caller.asWorker()
                 : caller;
     }
 
-    private static Optional<Caller> named(Metadata headers) {
-        return Optional.ofNullable(headers.get(Caller.HEADER)).flatMap(Caller::ofHeader);
+    private static Optional<Caller> callerFromHeader(Metadata headers) {
+        return Optional.ofNullable(headers.get(Caller.HEADER)).flatMap(Caller::parseHeader);
     }
 
-    private static Peer peer(Attributes attributes) {
+    private static Peer identifyPeer(Attributes attributes) {
         SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-        Peer nobody = Peer.at(AnonymousRateLimiter.who(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+        Peer anonymous = Peer.anonymousAt(AnonymousRateLimiter.addressKey(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
         try {
-            return session == null ? nobody : Peer.of((X509Certificate) session.getPeerCertificates()[0]);
+            return session == null ? anonymous : Peer.of((X509Certificate) session.getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {
-            return nobody;
+            return anonymous;
         }
     }
 
@@ -232,18 +232,18 @@ public final class AccessControl implements ServerInterceptor {
      * @param keyDigest SHA-256 of its public key; empty for an anonymous peer
      */
     private record Peer(Caller caller, String name, ByteString keyDigest,
-            Optional<X509Certificate> operatorsCertificate) {
+            Optional<X509Certificate> operatorCertificate) {
 
-        static final Peer UNKNOWN = at("somewhere");
+        static final Peer UNKNOWN = anonymousAt("somewhere");
 
-        static Peer at(String address) {
+        static Peer anonymousAt(String address) {
             return new Peer(Caller.NOBODY, address, ByteString.EMPTY, Optional.empty());
         }
 
         static Peer of(X509Certificate certificate) {
             try {
                 Caller caller = Caller.of(PeerIdentity.of(certificate));
-                return new Peer(caller, caller.words(), ByteString.copyFrom(Certificates.keyDigest(certificate)),
+                return new Peer(caller, caller.describe(), ByteString.copyFrom(Certificates.keyDigest(certificate)),
                         caller.operator().isEmpty() ? Optional.empty() : Optional.of(certificate));
             } catch (CertificateException e) {
                 // A certificate that is neither a node's nor an operator's does not pass the handshake.

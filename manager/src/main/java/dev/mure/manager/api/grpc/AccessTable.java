@@ -23,36 +23,36 @@ import java.util.Set;
  */
 final class AccessTable {
 
-    private static final Set<Caller.Kind> EVERYBODY = EnumSet.allOf(Caller.Kind.class);
-    private static final Set<Caller.Kind> KNOWN = EnumSet.complementOf(EnumSet.of(Caller.Kind.NOBODY));
+    private static final Set<Caller.Kind> ANY_CALLER = EnumSet.allOf(Caller.Kind.class);
+    private static final Set<Caller.Kind> AUTHENTICATED = EnumSet.complementOf(EnumSet.of(Caller.Kind.NOBODY));
 
-    private static final Map<String, Set<Caller.Kind>> TABLE = table();
+    private static final Map<String, Set<Caller.Kind>> TABLE = buildTable();
 
     private AccessTable() {}
 
-    private static Map<String, Set<Caller.Kind>> table() {
+    private static Map<String, Set<Caller.Kind>> buildTable() {
         Map<String, Set<Caller.Kind>> table = new HashMap<>();
-        for (ServiceDescriptor ours : List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
+        for (ServiceDescriptor service : List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
                 PeerGrpc.getServiceDescriptor(), EnrolmentGrpc.getServiceDescriptor())) {
-            ours.getMethods()
+            service.getMethods()
                     .forEach(method -> table.put(method.getFullMethodName(),
                             kinds(MethodRules.callers(MethodSchema.of(method)))));
         }
-        all(table, HealthGrpc.getServiceDescriptor(), KNOWN);
-        all(table, ServerReflectionGrpc.getServiceDescriptor(), kinds(Callers.CALLERS_READERS));
-        all(table, io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor(),
+        putAllMethods(table, HealthGrpc.getServiceDescriptor(), AUTHENTICATED);
+        putAllMethods(table, ServerReflectionGrpc.getServiceDescriptor(), kinds(Callers.CALLERS_READERS));
+        putAllMethods(table, io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor(),
                 kinds(Callers.CALLERS_READERS));
-        table.put(HealthGrpc.getCheckMethod().getFullMethodName(), EVERYBODY);
+        table.put(HealthGrpc.getCheckMethod().getFullMethodName(), ANY_CALLER);
         return Map.copyOf(table);
     }
 
-    private static void all(Map<String, Set<Caller.Kind>> table, ServiceDescriptor service, Set<Caller.Kind> who) {
-        service.getMethods().forEach(method -> table.put(method.getFullMethodName(), who));
+    private static void putAllMethods(Map<String, Set<Caller.Kind>> table, ServiceDescriptor service, Set<Caller.Kind> allowed) {
+        service.getMethods().forEach(method -> table.put(method.getFullMethodName(), allowed));
     }
 
     private static Set<Caller.Kind> kinds(Callers callers) {
         return switch (callers) {
-            case CALLERS_ALL -> EVERYBODY;
+            case CALLERS_ALL -> ANY_CALLER;
             case CALLERS_NODES -> EnumSet.of(Caller.Kind.WORKER, Caller.Kind.MANAGER);
             case CALLERS_MANAGERS -> EnumSet.of(Caller.Kind.MANAGER);
             case CALLERS_ADMINS -> EnumSet.of(Caller.Kind.MANAGER, Caller.Kind.OPERATOR);

@@ -18,35 +18,35 @@ final class AnonymousRateLimiter {
 
     /** An IPv6 end site controls at least a /64 prefix (RFC 6177). */
     private static final int IPV6_PREFIX_BYTES = 8;
-    private static final String ALL = "all";
+    private static final String TOTAL_KEY = "all";
 
-    private final RateLimiter each;
-    private final RateLimiter all;
+    private final RateLimiter perAddress;
+    private final RateLimiter total;
 
     AnonymousRateLimiter(LongSupplier nanoTime) {
-        each = new RateLimiter(Limits.UNKNOWN_CALLS_AT_ONCE, Limits.UNKNOWN_CALLS_PER_SECOND, Limits.ADDRESSES, nanoTime);
-        all = new RateLimiter(Limits.ALL_UNKNOWN_CALLS_AT_ONCE, Limits.ALL_UNKNOWN_CALLS_PER_SECOND, 1, nanoTime);
+        perAddress = new RateLimiter(Limits.ANONYMOUS_CALL_BURST, Limits.ANONYMOUS_CALLS_PER_SECOND, Limits.TRACKED_ADDRESSES, nanoTime);
+        total = new RateLimiter(Limits.TOTAL_ANONYMOUS_CALL_BURST, Limits.TOTAL_ANONYMOUS_CALLS_PER_SECOND, 1, nanoTime);
     }
 
     /**
      * Returns the status with which to reject a call from this address; empty if the call is allowed. A call rejected
      * by the per-address limit does not count towards the total.
      */
-    Optional<Status> objection(@Nullable SocketAddress from) {
-        String who = who(from);
-        if (!each.allows(who)) {
+    Optional<Status> check(@Nullable SocketAddress remote) {
+        String key = addressKey(remote);
+        if (!perAddress.tryAcquire(key)) {
             return Optional.of(Status.RESOURCE_EXHAUSTED
-                    .withDescription("too many calls without a certificate from " + who + ": try again in a second"));
+                    .withDescription("too many calls without a certificate from " + key + ": try again in a second"));
         }
-        return all.allows(ALL)
+        return total.tryAcquire(TOTAL_KEY)
                 ? Optional.empty()
                 : Optional.of(Status.RESOURCE_EXHAUSTED
                         .withDescription("too many calls without a certificate: try again in a second"));
     }
 
     /** Returns the address without its port; for IPv6, its /64 prefix. */
-    static String who(@Nullable SocketAddress from) {
-        InetAddress address = from instanceof InetSocketAddress internet ? internet.getAddress() : null;
+    static String addressKey(@Nullable SocketAddress remote) {
+        InetAddress address = remote instanceof InetSocketAddress inet ? inet.getAddress() : null;
         if (address == null) {
             return "somewhere";
         }

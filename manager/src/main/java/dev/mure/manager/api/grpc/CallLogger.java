@@ -43,13 +43,13 @@ public final class CallLogger implements ServerInterceptor {
          * @param method {@code Service/Method}, without the service's package
          * @param latency the time from the complete request to the end of the response
          */
-        void ended(String method, Status.Code code, Duration took);
+        void onCompleted(String method, Status.Code code, Duration latency);
     }
 
     private static final Logger log = LoggerFactory.getLogger(CallLogger.class);
 
     private static final double TENTH_OF_A_MILLI = TimeUnit.MICROSECONDS.toNanos(100);
-    private static final int LONGEST_ID = 64;
+    private static final int MAX_ID_LENGTH = 64;
     /** Prevents log injection through a client's request id. */
     private static final Pattern UNPRINTABLE = Pattern.compile("[^\\x21-\\x7e]");
 
@@ -72,8 +72,8 @@ public final class CallLogger implements ServerInterceptor {
         if (call.getMethodDescriptor().getType() != MethodType.UNARY) {
             return next.startCall(call, headers);
         }
-        Logged<Q, R> logged = new Logged<>(call, headers.containsKey(LeaderClient.FORWARDED));
-        return new Heard<>(next.startCall(logged, headers), logged);
+        LoggingCall<Q, R> loggingCall = new LoggingCall<>(call, headers.containsKey(LeaderClient.FORWARDED));
+        return new LoggingListener<>(next.startCall(loggingCall, headers), loggingCall);
     }
 
     /** Returns the sanitized request id, if the message has such a field. */
@@ -82,32 +82,32 @@ public final class CallLogger implements ServerInterceptor {
             FieldDescriptor field = request.getDescriptorForType().findFieldByName(REQUEST);
             if (field != null && !field.isRepeated() && request.getField(field) instanceof RequestId id) {
                 String printable = UNPRINTABLE.matcher(id.getId()).replaceAll("_");
-                return Optional.of(printable.substring(0, Math.min(LONGEST_ID, printable.length())));
+                return Optional.of(printable.substring(0, Math.min(MAX_ID_LENGTH, printable.length())));
             }
         }
         return Optional.empty();
     }
 
-    private final class Logged<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final class LoggingCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
         private final Caller caller = Caller.current();
-        private final boolean passedOn;
+        private final boolean forwarded;
         private final AtomicBoolean ended = new AtomicBoolean();
-        private volatile long begun = nanoTime.getAsLong();
+        private volatile long startNanos = nanoTime.getAsLong();
         private volatile Optional<String> request = Optional.empty();
 
-        Logged(ServerCall<Q, R> call, boolean passedOn) {
+        LoggingCall(ServerCall<Q, R> call, boolean forwarded) {
             super(call);
-            this.passedOn = passedOn;
+            this.forwarded = forwarded;
         }
 
-        void asked(Q message) {
-            begun = nanoTime.getAsLong();
+        void onRequest(Q message) {
+            startNanos = nanoTime.getAsLong();
             request = requestId(message);
         }
 
         /** Runs the handler with the request id in the MDC. */
-        void handled(Runnable handler) {
+        void runWithRequestId(Runnable handler) {
             Optional<String> id = request.filter(text -> !text.isEmpty());
             id.ifPresent(text -> MDC.put(REQUEST, text));
             try {
@@ -125,14 +125,14 @@ public final class CallLogger implements ServerInterceptor {
 
         void end(Status status) {
             if (ended.compareAndSet(false, true)) {
-                Duration took = Duration.ofNanos(nanoTime.getAsLong() - begun);
+                Duration latency = Duration.ofNanos(nanoTime.getAsLong() - startNanos);
                 String method = method();
-                listener.ended(method, status.getCode(), took);
+                listener.onCompleted(method, status.getCode(), latency);
                 Level level = request.isPresent() ? Level.INFO : Level.DEBUG;
                 if (log.isEnabledForLevel(level)) {
-                    handled(() -> log.atLevel(level).log("{} of {}{}: {} in {} ms", method, caller.words(),
-                            passedOn ? ", passed on by another manager" : "", outcome(status),
-                            Math.round(took.toNanos() / TENTH_OF_A_MILLI) / 10.0));
+                    runWithRequestId(() -> log.atLevel(level).log("{} of {}{}: {} in {} ms", method, caller.describe(),
+                            forwarded ? ", passed on by another manager" : "", outcome(status),
+                            Math.round(latency.toNanos() / TENTH_OF_A_MILLI) / 10.0));
                 }
             }
         }
@@ -150,29 +150,29 @@ public final class CallLogger implements ServerInterceptor {
         }
     }
 
-    private static final class Heard<Q> extends SimpleForwardingServerCallListener<Q> {
+    private static final class LoggingListener<Q> extends SimpleForwardingServerCallListener<Q> {
 
-        private final CallLogger.Logged<Q, ?> logged;
+        private final CallLogger.LoggingCall<Q, ?> loggingCall;
 
-        Heard(ServerCall.Listener<Q> delegate, CallLogger.Logged<Q, ?> logged) {
+        LoggingListener(ServerCall.Listener<Q> delegate, CallLogger.LoggingCall<Q, ?> loggingCall) {
             super(delegate);
-            this.logged = logged;
+            this.loggingCall = loggingCall;
         }
 
         @Override
         public void onMessage(Q message) {
-            logged.asked(message);
+            loggingCall.onRequest(message);
             super.onMessage(message);
         }
 
         @Override
         public void onHalfClose() {
-            logged.handled(super::onHalfClose);
+            loggingCall.runWithRequestId(super::onHalfClose);
         }
 
         @Override
         public void onCancel() {
-            logged.end(Status.CANCELLED);
+            loggingCall.end(Status.CANCELLED);
             super.onCancel();
         }
     }

@@ -14,17 +14,17 @@ public final class ConnectionCounts {
      *
      * @return true if the peer is still within its limit
      */
-    boolean opened(String peer) {
-        return open.merge(peer, 1, Integer::sum) <= Limits.CONNECTIONS_OF_ONE;
+    boolean onOpened(String peer) {
+        return open.merge(peer, 1, Integer::sum) <= Limits.CONNECTIONS_PER_PEER;
     }
 
     /** Counts a closed connection, whether or not it was within the limit. */
-    void closed(String peer) {
+    void onClosed(String peer) {
         open.computeIfPresent(peer, (_, count) -> count == 1 ? null : count - 1);
     }
 
     /** Returns the number of peers with an open connection. */
-    int peers() {
+    int peerCount() {
         return open.size();
     }
 }

@@ -42,28 +42,28 @@ public final class GrpcServer implements AutoCloseable {
      * @param services the services, with their interceptors
      */
     public GrpcServer(InetSocketAddress address, SslContext tls, AccessControl access,
-            Supplier<Optional<String>> obstacle, List<ServerServiceDefinition> services) {
+            Supplier<Optional<String>> notServingReason, List<ServerServiceDefinition> services) {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(address)
                 .sslContext(tls)
-                .addTransportFilter(access.peers())
+                .addTransportFilter(access.transportFilter())
                 .intercept(access)
-                .handshakeTimeout(Limits.HANDSHAKE.toMillis(), TimeUnit.MILLISECONDS)
+                .handshakeTimeout(Limits.HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .executor(handlers)
                 .maxInboundMessageSize(Limits.MESSAGE_BYTES)
                 .maxInboundMetadataSize(Limits.HEADER_BYTES)
                 // By default the window grows to 8 MB per call.
-                .flowControlWindow(Limits.UNREAD_BYTES)
-                .maxConcurrentCallsPerConnection(Limits.CALLS_OF_A_CONNECTION)
-                .maxRstFramesPerWindow(Limits.RESETS, (int) Limits.RESETS_WITHIN.toSeconds())
-                .maxConnectionIdle(Limits.UNUSED.toMillis(), TimeUnit.MILLISECONDS)
+                .flowControlWindow(Limits.FLOW_CONTROL_WINDOW_BYTES)
+                .maxConcurrentCallsPerConnection(Limits.CALLS_PER_CONNECTION)
+                .maxRstFramesPerWindow(Limits.RESETS, (int) Limits.RESET_WINDOW.toSeconds())
+                .maxConnectionIdle(Limits.IDLE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 // Detect peers that vanish silently, and disconnect peers that ping too often.
-                .keepAliveTime(Limits.KEEPALIVE.toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveTimeout(Limits.KEEPALIVE_ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTime(Limits.KEEPALIVE_TIME.toMillis(), TimeUnit.MILLISECONDS)
+                .keepAliveTimeout(Limits.KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
-                .addService(ServerInterceptors.intercept(health.getHealthService(), new HealthReasonInterceptor(obstacle)))
+                .addService(ServerInterceptors.intercept(health.getHealthService(), new HealthReasonInterceptor(notServingReason)))
                 .addService(ProtoReflectionServiceV1.newInstance())
-                .addService(olderReflection());
+                .addService(legacyReflection());
         services.forEach(builder::addService);
         healthNames = Stream.concat(Stream.of(HealthStatusManager.SERVICE_NAME_ALL_SERVICES),
                 services.stream().map(service -> service.getServiceDescriptor().getName())).toList();
@@ -72,7 +72,7 @@ public final class GrpcServer implements AutoCloseable {
 
     /** Many clients support only the v1alpha reflection service. */
     @SuppressWarnings("deprecation")
-    private static BindableService olderReflection() {
+    private static BindableService legacyReflection() {
         return ProtoReflectionService.newInstance();
     }
 
@@ -83,7 +83,7 @@ public final class GrpcServer implements AutoCloseable {
      */
     public void start() throws IOException {
         server.start();
-        healthy(true);
+        setServing(true);
     }
 
     /** Returns the port that the server listens on. */
@@ -92,7 +92,7 @@ public final class GrpcServer implements AutoCloseable {
     }
 
     /** Sets the health status of the server as a whole and of each of its services. */
-    public void healthy(boolean serving) {
+    public void setServing(boolean serving) {
         ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
         healthNames.forEach(name -> health.setStatus(name, status));
     }

@@ -22,7 +22,7 @@ import java.io.IOException;
 public final class LockedControl extends ControlGrpc.ControlImplBase {
 
     /** Uses Docker's wording. */
-    public static final String LOCKED = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+    public static final String LOCKED_MESSAGE = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
             + " \"mure swarm unlock\" to unlock it.";
 
     /** The resource that the unlock key opens. */
@@ -34,7 +34,7 @@ public final class LockedControl extends ControlGrpc.ControlImplBase {
          * @throws WrongUnlockKeyException if the key does not match
          * @throws IOException if the locked data cannot be read
          */
-        void open(UnlockKey key) throws WrongUnlockKeyException, IOException;
+        void unlock(UnlockKey key) throws WrongUnlockKeyException, IOException;
     }
 
     private final Lock lock;
@@ -45,25 +45,25 @@ public final class LockedControl extends ControlGrpc.ControlImplBase {
 
     /** Returns the service definition. */
     public static ServerServiceDefinition of(Lock lock) {
-        return ServerInterceptors.intercept(new LockedControl(lock), new NothingElse());
+        return ServerInterceptors.intercept(new LockedControl(lock), new UnlockOnlyInterceptor());
     }
 
     @Override
     public void unlockManager(UnlockManagerRequest request, StreamObserver<UnlockManagerResponse> out) {
         try {
-            lock.open(UnlockKey.parse(request.getUnlockKey()));
+            lock.unlock(UnlockKey.parse(request.getUnlockKey()));
         } catch (IllegalArgumentException | WrongUnlockKeyException e) {
-            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e))));
+            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.INVALID, Statuses.message(e))));
             return;
         } catch (IOException e) {
-            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e))));
+            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.message(e))));
             return;
         }
         out.onNext(UnlockManagerResponse.getDefaultInstance());
         out.onCompleted();
     }
 
-    private static final class NothingElse implements ServerInterceptor {
+    private static final class UnlockOnlyInterceptor implements ServerInterceptor {
 
         @Override
         public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
@@ -72,7 +72,7 @@ public final class LockedControl extends ControlGrpc.ControlImplBase {
                     .equals(ControlGrpc.getUnlockManagerMethod().getFullMethodName())) {
                 return next.startCall(call, headers);
             }
-            StatusException locked = Statuses.locked(LOCKED);
+            StatusException locked = Statuses.locked(LOCKED_MESSAGE);
             Metadata trailers = locked.getTrailers();
             call.close(Status.fromThrowable(locked), trailers == null ? new Metadata() : trailers);
             return new ServerCall.Listener<>() {};

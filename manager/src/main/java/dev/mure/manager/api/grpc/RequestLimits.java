@@ -21,22 +21,22 @@ public final class RequestLimits implements ServerInterceptor {
     public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
             ServerCallHandler<Q, R> next) {
         return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-            private boolean refused;
+            private boolean rejected;
 
             @Override
             public void onMessage(Q message) {
-                Optional<String> fault = refused ? Optional.empty() : fault((Message) message);
-                if (fault.isPresent()) {
-                    refused = true;
-                    call.close(Status.INVALID_ARGUMENT.withDescription(fault.get()), new Metadata());
-                } else if (!refused) {
+                Optional<String> error = rejected ? Optional.empty() : validate((Message) message);
+                if (error.isPresent()) {
+                    rejected = true;
+                    call.close(Status.INVALID_ARGUMENT.withDescription(error.get()), new Metadata());
+                } else if (!rejected) {
                     super.onMessage(message);
                 }
             }
 
             @Override
             public void onHalfClose() {
-                if (!refused) {
+                if (!rejected) {
                     super.onHalfClose();
                 }
             }
@@ -44,7 +44,7 @@ public final class RequestLimits implements ServerInterceptor {
     }
 
     /** Returns the limit that the request exceeds, as an error message; empty if there is none. */
-    static Optional<String> fault(Message request) {
+    static Optional<String> validate(Message request) {
         try {
             RequestSizes.check(request);
             return Optional.empty();

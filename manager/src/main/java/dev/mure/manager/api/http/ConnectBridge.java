@@ -41,31 +41,31 @@ public final class ConnectBridge extends Handler.Abstract {
 
     private final Map<String, MethodDescriptor<Message, Message>> methods = new HashMap<>();
     private final List<String> servicePaths;
-    private final InProcessChannel calls;
-    private final Callers callers;
-    private final HttpTimeouts timeout;
+    private final InProcessChannel inProcess;
+    private final Authenticator authenticator;
+    private final HttpTimeouts timeouts;
 
     /** Identifies the caller of an HTTP request. */
-    public interface Callers {
+    public interface Authenticator {
 
         /**
          * Returns the caller.
          *
          * @throws StatusException if the caller is denied access
          */
-        Caller of(Request request) throws StatusException;
+        Caller authenticate(Request request) throws StatusException;
     }
 
     /**
      * @param timeouts the time limits for clients
      */
-    public ConnectBridge(InProcessChannel calls, Callers callers, HttpTimeouts timeout) {
-        this.calls = calls;
-        this.callers = callers;
-        this.timeout = timeout;
+    public ConnectBridge(InProcessChannel inProcess, Authenticator authenticator, HttpTimeouts timeouts) {
+        this.inProcess = inProcess;
+        this.authenticator = authenticator;
+        this.timeouts = timeouts;
         servicePaths =
-                calls.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/').toList();
-        for (ServerServiceDefinition service : calls.services()) {
+                inProcess.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/').toList();
+        for (ServerServiceDefinition service : inProcess.services()) {
             for (MethodDescriptor<?, ?> method : service.getServiceDescriptor().getMethods()) {
                 @SuppressWarnings("unchecked") // All services are generated from protobuf.
                 MethodDescriptor<Message, Message> messages = (MethodDescriptor<Message, Message>) method;
@@ -88,29 +88,29 @@ public final class ConnectBridge extends Handler.Abstract {
             response.getHeaders().put(HttpHeader.ALLOW, "POST");
             JsonResponse.error(response, callback, 405, Status.UNIMPLEMENTED.withDescription(path + " takes POST only"));
         } else if (method.getType() == MethodType.UNARY) {
-            unary(method, request, response, callback);
+            handleUnary(method, request, response, callback);
         } else if (method.getType() == MethodType.BIDI_STREAMING) {
-            duplex(method, request, response, callback);
+            handleDuplex(method, request, response, callback);
         } else {
-            streaming(method, request, response, callback);
+            handleServerStreaming(method, request, response, callback);
         }
         return true;
     }
 
-    private void unary(MethodDescriptor<Message, Message> method, Request request, Response response,
+    private void handleUnary(MethodDescriptor<Message, Message> method, Request request, Response response,
             Callback callback) {
         Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/");
         if (codec.isEmpty()) {
-            unsupported(response, callback, "application/proto or application/json");
+            rejectContentType(response, callback, "application/proto or application/json");
             return;
         }
         byte[] body;
         try {
-            Channel caller = calls.as(callers.of(request));
-            requireIdentity(request, "Content-Encoding");
-            CallOptions options = options(request);
-            Message message = parse(codec.get(), RequestBody.read(request, timeout.body()), method);
-            body = codec.get().write(ClientCalls.blockingUnaryCall(caller, method, options, message));
+            Channel channel = inProcess.forCaller(authenticator.authenticate(request));
+            requireIdentityEncoding(request, "Content-Encoding");
+            CallOptions options = callOptions(request);
+            Message message = parse(codec.get(), RequestBody.read(request, timeouts.body()), method);
+            body = codec.get().write(ClientCalls.blockingUnaryCall(channel, method, options, message));
         } catch (StatusException e) {
             JsonResponse.error(response, callback, e.getStatus());
             return;
@@ -122,15 +122,15 @@ public final class ConnectBridge extends Handler.Abstract {
                     Status.INTERNAL.withDescription("the answer can't be written: " + e.getMessage()));
             return;
         }
-        JsonResponse.send(response, ConnectionTimeout.until(callback, request, timeout.answer()), 200,
+        JsonResponse.send(response, ConnectionTimeout.until(callback, request, timeouts.response()), 200,
                 "application/" + codec.get().id(), body);
     }
 
-    private void streaming(MethodDescriptor<Message, Message> method, Request request, Response response,
+    private void handleServerStreaming(MethodDescriptor<Message, Message> method, Request request, Response response,
             Callback callback) {
         Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
         if (codec.isEmpty()) {
-            unsupported(response, callback, "application/connect+proto or application/connect+json");
+            rejectContentType(response, callback, "application/connect+proto or application/connect+json");
             return;
         }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, "application/connect+" + codec.get().id());
@@ -140,21 +140,21 @@ public final class ConnectBridge extends Handler.Abstract {
         ByteBuffer end;
         Context.CancellableContext context = Context.current().withCancellation();
         try {
-            Channel caller = calls.as(callers.of(request));
-            requireIdentity(request, "Connect-Content-Encoding");
-            CallOptions options = options(request);
+            Channel channel = inProcess.forCaller(authenticator.authenticate(request));
+            requireIdentityEncoding(request, "Connect-Content-Encoding");
+            CallOptions options = callOptions(request);
             Message message = parse(codec.get(),
-                    RequestBody.onlyEnvelope(RequestBody.read(request, timeout.body())), method);
+                    RequestBody.unwrapSingleMessage(RequestBody.read(request, timeouts.body())), method);
             DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
             Iterator<Message> messages =
-                    context.call(() -> ClientCalls.blockingServerStreamingCall(caller, method, options, message));
-            StreamBody body = new StreamBody(response, timeout.message());
+                    context.call(() -> ClientCalls.blockingServerStreamingCall(channel, method, options, message));
+            StreamBody body = new StreamBody(response, timeouts.message());
             while (messages.hasNext()) {
                 body.write(StreamFrame.of(StreamFrame.MESSAGE, codec.get().write(messages.next())));
             }
-            end = wellEnded();
+            end = successFrame();
         } catch (StatusException e) {
-            end = failure(e.getStatus());
+            end = errorFrame(e.getStatus());
         } catch (StatusRuntimeException e) {
             end = StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(e.getStatus(), e.getTrailers()).endOfStream());
         } catch (IOException e) {
@@ -162,24 +162,24 @@ public final class ConnectBridge extends Handler.Abstract {
             callback.failed(e);
             return;
         } catch (Exception e) {
-            end = failure(Status.INTERNAL.withDescription("the stream failed"));
+            end = errorFrame(Status.INTERNAL.withDescription("the stream failed"));
         } finally {
             context.cancel(null);
         }
         response.write(true, end, callback);
     }
 
-    private void duplex(MethodDescriptor<Message, Message> method, Request request, Response response,
+    private void handleDuplex(MethodDescriptor<Message, Message> method, Request request, Response response,
             Callback callback) {
         Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
-        if (codec.isEmpty() || !DuplexCall.isWanted(request)) {
+        if (codec.isEmpty() || !DuplexCall.isUpgradeRequest(request)) {
             JsonResponse.error(response, callback, 426, Status.INVALID_ARGUMENT.withDescription(
                     "this method streams both ways: call it over gRPC, or with Connection: Upgrade, Upgrade: "
                             + DuplexCall.PROTOCOL + " and Content-Type: application/connect+proto"));
             return;
         }
         try {
-            DuplexCall.open(request, response, callback, calls.executor(), codec.get(), calls.as(callers.of(request)),
+            DuplexCall.open(request, response, callback, inProcess.executor(), codec.get(), inProcess.forCaller(authenticator.authenticate(request)),
                     method);
         } catch (StatusException e) {
             JsonResponse.error(response, callback, e.getStatus());
@@ -187,11 +187,11 @@ public final class ConnectBridge extends Handler.Abstract {
     }
 
     /** Returns the frame that ends a stream successfully. */
-    static ByteBuffer wellEnded() {
+    static ByteBuffer successFrame() {
         return StreamFrame.of(StreamFrame.END_OF_STREAM, EMPTY_END);
     }
 
-    private static ByteBuffer failure(Status status) {
+    private static ByteBuffer errorFrame(Status status) {
         return StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(status).endOfStream());
     }
 
@@ -217,13 +217,13 @@ public final class ConnectBridge extends Handler.Abstract {
         return Objects.requireNonNullElse(request.getHeaders().get(HttpHeader.CONTENT_TYPE), "");
     }
 
-    private static void unsupported(Response response, Callback callback, String wanted) {
-        response.getHeaders().put("Accept-Post", wanted.replace(" or ", ", "));
+    private static void rejectContentType(Response response, Callback callback, String supported) {
+        response.getHeaders().put("Accept-Post", supported.replace(" or ", ", "));
         JsonResponse.error(response, callback, 415,
-                Status.INVALID_ARGUMENT.withDescription("the content type must be " + wanted));
+                Status.INVALID_ARGUMENT.withDescription("the content type must be " + supported));
     }
 
-    private static void requireIdentity(Request request, String header) throws StatusException {
+    private static void requireIdentityEncoding(Request request, String header) throws StatusException {
         String encoding = request.getHeaders().get(header);
         if (encoding != null && !encoding.equalsIgnoreCase("identity")) {
             throw Status.UNIMPLEMENTED.withDescription(header + " " + encoding + " is not supported: use identity")
@@ -232,7 +232,7 @@ public final class ConnectBridge extends Handler.Abstract {
     }
 
     /** Returns call options with the client's deadline, if it sets one. The services bound their own waits. */
-    private static CallOptions options(Request request) throws StatusException {
+    private static CallOptions callOptions(Request request) throws StatusException {
         String millis = request.getHeaders().get("Connect-Timeout-Ms");
         if (millis == null) {
             return CallOptions.DEFAULT;

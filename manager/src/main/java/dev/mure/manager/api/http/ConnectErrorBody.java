@@ -25,41 +25,41 @@ record ConnectErrorBody(int httpStatus, String code, String message, Optional<St
     }
 
     static ConnectErrorBody of(Status status, @Nullable Metadata trailers) {
-        return new ConnectErrorBody(httpStatus(status.getCode()), name(status.getCode()),
+        return new ConnectErrorBody(httpStatus(status.getCode()), codeName(status.getCode()),
                 Objects.requireNonNullElse(status.getDescription(), ""),
-                Optional.ofNullable(trailers).map(all -> all.get(Statuses.DETAIL)));
+                Optional.ofNullable(trailers).map(metadata -> metadata.get(Statuses.DETAIL_TYPE)));
     }
 
     /** Returns {@code {"code":…,"message":…}}. */
     byte[] json() {
-        return object().toString().getBytes(StandardCharsets.UTF_8);
+        return toJsonObject().toString().getBytes(StandardCharsets.UTF_8);
     }
 
     /** Returns the last message of a failed stream. */
     byte[] endOfStream() {
         JsonObject end = new JsonObject();
-        end.add("error", object());
+        end.add("error", toJsonObject());
         return end.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    private JsonObject object() {
+    private JsonObject toJsonObject() {
         JsonObject error = new JsonObject();
         error.addProperty("code", code);
         if (!message.isEmpty()) {
             error.addProperty("message", message);
         }
         detail.ifPresent(type -> {
-            JsonObject said = new JsonObject();
-            said.addProperty("type", type);
-            said.addProperty("value", "");
+            JsonObject entry = new JsonObject();
+            entry.addProperty("type", type);
+            entry.addProperty("value", "");
             JsonArray details = new JsonArray();
-            details.add(said);
+            details.add(entry);
             error.add("details", details);
         });
         return error;
     }
 
-    private static String name(Status.Code code) {
+    private static String codeName(Status.Code code) {
         return code == Status.Code.CANCELLED ? "canceled" : code.name().toLowerCase(Locale.ROOT);
     }
 

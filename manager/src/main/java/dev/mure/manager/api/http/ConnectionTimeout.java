@@ -17,9 +17,9 @@ final class ConnectionTimeout implements AutoCloseable {
     }
 
     /** Starts the timeout; closing the returned object cancels it. */
-    static ConnectionTimeout of(Request request, Duration limit) {
+    static ConnectionTimeout of(Request request, Duration timeout) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
-        return new ConnectionTimeout(request.getComponents().getScheduler().schedule(endPoint::close, limit.toMillis(),
+        return new ConnectionTimeout(request.getComponents().getScheduler().schedule(endPoint::close, timeout.toMillis(),
                 TimeUnit.MILLISECONDS));
     }
 
@@ -27,9 +27,9 @@ final class ConnectionTimeout implements AutoCloseable {
      * Starts a timeout that is cancelled when the returned callback completes, that is, when the response has been
      * sent.
      */
-    static Callback until(Callback callback, Request request, Duration limit) {
-        ConnectionTimeout timing = of(request, limit);
-        return Callback.from(callback, timing::close);
+    static Callback until(Callback callback, Request request, Duration timeout) {
+        ConnectionTimeout timer = of(request, timeout);
+        return Callback.from(callback, timer::close);
     }
 
     @Override

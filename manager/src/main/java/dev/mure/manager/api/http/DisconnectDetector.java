@@ -14,31 +14,31 @@ import org.eclipse.jetty.util.Callback;
 final class DisconnectDetector implements Callback {
 
     private final EndPoint endPoint;
-    private final Runnable gone;
+    private final Runnable onDisconnect;
 
-    private DisconnectDetector(EndPoint endPoint, Runnable gone) {
+    private DisconnectDetector(EndPoint endPoint, Runnable onDisconnect) {
         this.endPoint = endPoint;
-        this.gone = gone;
+        this.onDisconnect = onDisconnect;
     }
 
     /** Starts watching. The request body must already have been read. */
-    static void watch(Request request, Runnable gone) {
+    static void watch(Request request, Runnable onDisconnect) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
         // A quiet stream is not a stalled one.
         endPoint.setIdleTimeout(0);
-        endPoint.tryFillInterested(new DisconnectDetector(endPoint, gone));
+        endPoint.tryFillInterested(new DisconnectDetector(endPoint, onDisconnect));
     }
 
     @Override
     public void succeeded() {
         try {
-            ByteBuffer thrownAway = ByteBuffer.allocate(1024);
+            ByteBuffer discard = ByteBuffer.allocate(1024);
             // Jetty's buffers are handed over in flush mode.
-            thrownAway.limit(0);
-            int read = endPoint.fill(thrownAway);
+            discard.limit(0);
+            int read = endPoint.fill(discard);
             while (read > 0) {
-                thrownAway.clear().limit(0);
-                read = endPoint.fill(thrownAway);
+                discard.clear().limit(0);
+                read = endPoint.fill(discard);
             }
             if (read == 0 && endPoint.tryFillInterested(this)) {
                 return;
@@ -46,13 +46,13 @@ final class DisconnectDetector implements Callback {
         } catch (IOException e) {
             // Treated as a disconnect.
         }
-        gone.run();
+        onDisconnect.run();
     }
 
     @Override
     public void failed(Throwable cause) {
         if (!(cause instanceof TimeoutException && endPoint.isOpen() && endPoint.tryFillInterested(this))) {
-            gone.run();
+            onDisconnect.run();
         }
     }
 

@@ -31,59 +31,59 @@ import org.eclipse.jetty.util.Fields;
 /** Adapts the HTTP requests of Docker clients to {@link DockerApi}. */
 public final class DockerApiHandler extends Handler.Abstract {
 
-    private static final String LAST_SHOWN = PollState.class.getName();
+    private static final String POLL_STATE_ATTRIBUTE = PollState.class.getName();
 
-    private final InProcessChannel calls;
-    private final ConnectBridge.Callers callers;
+    private final InProcessChannel inProcess;
+    private final ConnectBridge.Authenticator authenticator;
     private final DockerApi api;
-    private final HttpTimeouts timeout;
+    private final HttpTimeouts timeouts;
 
     /**
      * @param timeouts the time limits for clients
      */
-    public DockerApiHandler(InProcessChannel calls, ConnectBridge.Callers callers, DockerApi api, HttpTimeouts timeout) {
-        this.calls = calls;
-        this.callers = callers;
+    public DockerApiHandler(InProcessChannel inProcess, ConnectBridge.Authenticator authenticator, DockerApi api, HttpTimeouts timeouts) {
+        this.inProcess = inProcess;
+        this.authenticator = authenticator;
         this.api = api;
-        this.timeout = timeout;
+        this.timeouts = timeouts;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        DockerResponse answer;
+        DockerResponse dockerResponse;
         // The calls behind a streamed response start in this context, so that they are cancelled when the request ends.
         Context.CancellableContext context = Context.current().withCancellation();
-        Context before = context.attach();
+        Context previous = context.attach();
         try {
-            Optional<List<String>> path = DockerApi.path(Request.getPathInContext(request));
+            Optional<List<String>> path = DockerApi.parsePath(Request.getPathInContext(request));
             if (path.isEmpty()) {
                 return false;
             }
-            answer = api.answer(read(request, path.get()));
+            dockerResponse = api.handle(toDockerRequest(request, path.get()));
         } catch (DockerApiException e) {
-            answer = DockerResponse.of(e);
+            dockerResponse = DockerResponse.of(e);
         } catch (StatusException e) {
-            answer = DockerResponse.of(DockerApiException.of(e.getStatus()));
+            dockerResponse = DockerResponse.of(DockerApiException.of(e.getStatus()));
         } finally {
-            context.detach(before);
+            context.detach(previous);
         }
         response.getHeaders().put("Api-Version", DockerApi.VERSION);
         response.getHeaders().put("Docker-Experimental", "false");
         response.getHeaders().put("Ostype", "linux");
-        response.getHeaders().put("Swarm", api.swarm());
-        switch (answer) {
-            case DockerResponse.Whole(int status, String contentType, String text) -> JsonResponse.send(response,
-                    ConnectionTimeout.until(callback, request, timeout.answer()), status, contentType,
+        response.getHeaders().put("Swarm", api.swarmStatus());
+        switch (dockerResponse) {
+            case DockerResponse.Buffered(int status, String contentType, String text) -> JsonResponse.send(response,
+                    ConnectionTimeout.until(callback, request, timeouts.response()), status, contentType,
                     text.getBytes(StandardCharsets.UTF_8));
-            case DockerResponse.Streamed(String contentType, DockerResponse.Output output) -> {
+            case DockerResponse.Streamed(String contentType, DockerResponse.BodyWriter writer) -> {
                 response.getHeaders().put(HttpHeader.CONTENT_TYPE, contentType);
-                stream(output, request, response, callback, context);
+                stream(writer, request, response, callback, context);
             }
         }
         return true;
     }
 
-    private DockerRequest read(Request request, List<String> path) throws StatusException {
+    private DockerRequest toDockerRequest(Request request, List<String> path) throws StatusException {
         Map<String, String> query = new HashMap<>();
         List<String> segments;
         try {
@@ -100,21 +100,21 @@ public final class DockerApiHandler extends Handler.Abstract {
         }
         return new DockerRequest(request.getMethod(), segments, query,
                 Objects.requireNonNullElse(request.getHeaders().get("X-Registry-Auth"), ""),
-                new String(RequestBody.read(request, timeout.body()), StandardCharsets.UTF_8),
-                calls.as(callers.of(request)), lastShown(request));
+                new String(RequestBody.read(request, timeouts.body()), StandardCharsets.UTF_8),
+                inProcess.forCaller(authenticator.authenticate(request)), pollState(request));
     }
 
-    private static PollState lastShown(Request request) {
+    private static PollState pollState(Request request) {
         Attributes connection = request.getConnectionMetaData();
-        if (connection.getAttribute(LAST_SHOWN) instanceof PollState known) {
-            return known;
+        if (connection.getAttribute(POLL_STATE_ATTRIBUTE) instanceof PollState existing) {
+            return existing;
         }
-        PollState first = new PollState();
-        connection.setAttribute(LAST_SHOWN, first);
-        return first;
+        PollState created = new PollState();
+        connection.setAttribute(POLL_STATE_ATTRIBUTE, created);
+        return created;
     }
 
-    private void stream(DockerResponse.Output output, Request request, Response response, Callback callback,
+    private void stream(DockerResponse.BodyWriter writer, Request request, Response response, Callback callback,
             Context.CancellableContext context) {
         // Do not reuse the connection, so that a disconnect can be detected while nothing is being sent.
         response.getHeaders().put(HttpHeader.CONNECTION, "close");
@@ -123,12 +123,12 @@ public final class DockerApiHandler extends Handler.Abstract {
             response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
         }
         DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
-        StreamBody body = new StreamBody(response, timeout.message());
+        StreamBody body = new StreamBody(response, timeouts.message());
         try {
             // Flush the headers, because clients wait for them before they wait for lines.
             body.write(BufferUtil.EMPTY_BUFFER);
             context.call(() -> {
-                output.writeTo(bytes -> body.write(ByteBuffer.wrap(bytes)));
+                writer.writeTo(bytes -> body.write(ByteBuffer.wrap(bytes)));
                 return true;
             });
             response.write(true, BufferUtil.EMPTY_BUFFER, callback);

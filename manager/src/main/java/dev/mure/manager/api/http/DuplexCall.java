@@ -37,7 +37,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
 
     private static final Logger log = LoggerFactory.getLogger(DuplexCall.class);
     /** Clients ping three times within this period. */
-    private static final Duration SILENCE = Duration.ofSeconds(30);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
     private final MessageCodec codec;
     private final Channel channel;
@@ -53,7 +53,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     }
 
     /** True if the request asks for the upgrade to this protocol. */
-    static boolean isWanted(Request request) {
+    static boolean isUpgradeRequest(Request request) {
         return PROTOCOL.equalsIgnoreCase(request.getHeaders().get(HttpHeader.UPGRADE));
     }
 
@@ -61,7 +61,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     static void open(Request request, Response response, Callback callback, Executor executor, MessageCodec codec,
             Channel channel, MethodDescriptor<Message, Message> method) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
-        endPoint.setIdleTimeout(SILENCE.toMillis());
+        endPoint.setIdleTimeout(IDLE_TIMEOUT.toMillis());
         request.setAttribute(HttpStream.UPGRADE_CONNECTION_ATTRIBUTE,
                 new DuplexCall(endPoint, executor, codec, channel, method));
         response.setStatus(101);
@@ -72,9 +72,9 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
 
     /** Buffers the bytes that the client sent directly after its request. */
     @Override
-    public void onUpgradeTo(ByteBuffer early) {
-        received = BufferUtil.allocate(Math.max(1 << 14, early.remaining()));
-        BufferUtil.append(received, early);
+    public void onUpgradeTo(ByteBuffer prefilled) {
+        received = BufferUtil.allocate(Math.max(1 << 14, prefilled.remaining()));
+        BufferUtil.append(received, prefilled);
     }
 
     @Override
@@ -91,12 +91,12 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
     private void run() {
         BlockingClientCall<Message, Message> call =
                 ClientCalls.blockingBidiStreamingCall(channel, method, CallOptions.DEFAULT);
-        Thread _ = Thread.ofVirtual().name("duplex-input").start(() -> passInput(call));
+        Thread _ = Thread.ofVirtual().name("duplex-input").start(() -> forwardInput(call));
         try {
             for (Message next = call.read(); next != null; next = call.read()) {
                 write(StreamFrame.of(StreamFrame.MESSAGE, codec.write(next)));
             }
-            write(ConnectBridge.wellEnded());
+            write(ConnectBridge.successFrame());
         } catch (StatusException e) {
             writeEnd(ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
         } catch (IOException e) {
@@ -117,7 +117,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         }
     }
 
-    private void passInput(BlockingClientCall<Message, Message> call) {
+    private void forwardInput(BlockingClientCall<Message, Message> call) {
         try {
             while (true) {
                 ByteBuffer header = ByteBuffer.wrap(read(StreamFrame.HEADER_BYTES));
@@ -145,14 +145,14 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
 
     private byte[] read(int count) throws IOException, InterruptedException {
         byte[] bytes = new byte[count];
-        int have = 0;
-        while (have < count) {
+        int offset = 0;
+        while (offset < count) {
             if (!received.hasRemaining()) {
                 fill();
             }
-            int part = Math.min(count - have, received.remaining());
-            received.get(bytes, have, part);
-            have += part;
+            int length = Math.min(count - offset, received.remaining());
+            received.get(bytes, offset, length);
+            offset += length;
         }
         return bytes;
     }

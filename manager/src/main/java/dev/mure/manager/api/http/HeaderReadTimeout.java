@@ -17,7 +17,7 @@ final class HeaderReadTimeout extends AbstractLifeCycle implements Connection.Li
 
     private final Duration timeout;
     private final Scheduler scheduler;
-    private final Map<Connection, Waiting> connections = new ConcurrentHashMap<>();
+    private final Map<Connection, Progress> connections = new ConcurrentHashMap<>();
 
     /**
      * The state of a connection at a check.
@@ -26,7 +26,7 @@ final class HeaderReadTimeout extends AbstractLifeCycle implements Connection.Li
      * @param bytes the bytes received when the connection was first seen waiting for the next request
      * @param sinceNanos the start of the timeout; meaningless until the first byte of the next request arrives
      */
-    private record Waiting(long requests, long bytes, long sinceNanos) {}
+    private record Progress(long requests, long bytes, long sinceNanos) {}
 
     /**
      * @param timeout maximum time to receive the request headers
@@ -38,13 +38,13 @@ final class HeaderReadTimeout extends AbstractLifeCycle implements Connection.Li
 
     @Override
     protected void doStart() {
-        lookAgainSoon();
+        scheduleCheck();
     }
 
     @Override
     public void onOpened(Connection connection) {
         if (connection instanceof ConnectionMetaData) {
-            connections.put(connection, new Waiting(0, 0, System.nanoTime()));
+            connections.put(connection, new Progress(0, 0, System.nanoTime()));
         }
     }
 
@@ -53,29 +53,29 @@ final class HeaderReadTimeout extends AbstractLifeCycle implements Connection.Li
         connections.remove(connection);
     }
 
-    private void lookAgainSoon() {
-        scheduler.schedule(this::look, Math.max(1, timeout.toMillis() / 10), TimeUnit.MILLISECONDS);
+    private void scheduleCheck() {
+        scheduler.schedule(this::check, Math.max(1, timeout.toMillis() / 10), TimeUnit.MILLISECONDS);
     }
 
-    private void look() {
+    private void check() {
         long now = System.nanoTime();
-        connections.replaceAll((connection, before) -> look(connection, before, now));
+        connections.replaceAll((connection, previous) -> check(connection, previous, now));
         if (isRunning()) {
-            lookAgainSoon();
+            scheduleCheck();
         }
     }
 
-    private Waiting look(Connection connection, Waiting before, long now) {
+    private Progress check(Connection connection, Progress previous, long now) {
         long requests = connection.getMessagesIn();
         long bytes = connection.getBytesIn();
         boolean handling = requests > connection.getMessagesOut();
         boolean first = requests == 0;
-        if (handling || requests != before.requests || (!first && bytes == before.bytes)) {
-            return new Waiting(requests, bytes, now);
+        if (handling || requests != previous.requests || (!first && bytes == previous.bytes)) {
+            return new Progress(requests, bytes, now);
         }
-        if (now - before.sinceNanos > timeout.toNanos()) {
+        if (now - previous.sinceNanos > timeout.toNanos()) {
             connection.getEndPoint().close();
         }
-        return before;
+        return previous;
     }
 }

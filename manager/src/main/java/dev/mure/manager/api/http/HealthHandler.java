@@ -20,7 +20,7 @@ public final class HealthHandler extends Handler.Abstract {
     public interface Health {
 
         /** Returns a one-line reason; empty if the manager is ready. */
-        Optional<String> trouble();
+        Optional<String> problem();
     }
 
     private final Health health;
@@ -31,25 +31,25 @@ public final class HealthHandler extends Handler.Abstract {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        if (ReadOnlyRequests.of(request, "/health/live")) {
-            JsonObject answer = new JsonObject();
-            answer.addProperty("live", true);
-            send(response, callback, 200, answer);
+        if (ReadOnlyRequests.matches(request, "/health/live")) {
+            JsonObject body = new JsonObject();
+            body.addProperty("live", true);
+            send(response, callback, 200, body);
             return true;
         }
-        if (ReadOnlyRequests.of(request, "/health/ready")) {
-            Optional<String> trouble = health.trouble();
-            JsonObject answer = new JsonObject();
-            answer.addProperty("ready", trouble.isEmpty());
-            trouble.ifPresent(reason -> answer.addProperty("reason", reason));
-            send(response, callback, trouble.isEmpty() ? 200 : 503, answer);
+        if (ReadOnlyRequests.matches(request, "/health/ready")) {
+            Optional<String> problem = health.problem();
+            JsonObject body = new JsonObject();
+            body.addProperty("ready", problem.isEmpty());
+            problem.ifPresent(reason -> body.addProperty("reason", reason));
+            send(response, callback, problem.isEmpty() ? 200 : 503, body);
             return true;
         }
         return false;
     }
 
-    private static void send(Response response, Callback callback, int status, JsonObject answer) {
+    private static void send(Response response, Callback callback, int status, JsonObject body) {
         JsonResponse.send(response, callback, status, "application/json",
-                answer.toString().getBytes(StandardCharsets.UTF_8));
+                body.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -81,7 +81,7 @@ public final class HttpApiServer implements AutoCloseable {
     private final Optional<String> group;
     private final Optional<Tcp> tcp;
     private final Server server;
-    private final InFlightRequests answers;
+    private final InFlightRequests inFlight;
     private final Optional<ServerConnector> tcpConnector;
 
     /**
@@ -91,7 +91,7 @@ public final class HttpApiServer implements AutoCloseable {
      * @param timeouts the time limits for clients
      * @param handlers tried in order; each declines the requests that are not its own
      */
-    public HttpApiServer(Socket unixSocket, Optional<Tcp> tcp, HttpTimeouts timeout, List<Handler> handlers) {
+    public HttpApiServer(Socket unixSocket, Optional<Tcp> tcp, HttpTimeouts timeouts, List<Handler> handlers) {
         socket = unixSocket.path();
         group = unixSocket.group();
         this.tcp = tcp;
@@ -101,32 +101,32 @@ public final class HttpApiServer implements AutoCloseable {
         threads.setVirtualThreadsExecutor(
                 Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory()));
         server = new Server(threads);
-        List<Handler> all = new ArrayList<>(handlers);
-        all.add(new NothingThere());
-        answers = new InFlightRequests(timeout.idle(), new OriginCheck(new Handler.Sequence(all)));
-        server.setHandler(answers);
+        List<Handler> chain = new ArrayList<>(handlers);
+        chain.add(new NotFoundHandler());
+        inFlight = new InFlightRequests(timeouts.idle(), new OriginCheck(new Handler.Sequence(chain)));
+        server.setHandler(inFlight);
         UnixDomainServerConnector unix = new UnixDomainServerConnector(server, 1, 1, http());
         unix.setAcceptQueueSize(MAX_BACKLOG);
         server.addConnector(unix);
         if (socket.toString().length() <= MAX_SOCKET_PATH) {
             unix.setUnixDomainPath(socket);
         }
-        tcpConnector = tcp.map(door -> {
-            ServerConnector connector = new ServerConnector(server, 1, 1, tls(door.tls()), http());
-            connector.setHost(door.address().getHostString());
-            connector.setPort(door.address().getPort());
+        tcpConnector = tcp.map(listener -> {
+            ServerConnector connector = new ServerConnector(server, 1, 1, tls(listener.tls()), http());
+            connector.setHost(listener.address().getHostString());
+            connector.setPort(listener.address().getPort());
             connector.setAcceptQueueSize(MAX_BACKLOG);
             server.addConnector(connector);
             return connector;
         });
         server.addBean(new NetworkConnectionLimit(Limits.HTTP_CONNECTIONS, server));
-        HeaderReadTimeout slowHeads = new HeaderReadTimeout(timeout.head(), server.getScheduler());
-        server.addBean(slowHeads);
+        HeaderReadTimeout headerTimeout = new HeaderReadTimeout(timeouts.head(), server.getScheduler());
+        server.addBean(headerTimeout);
         for (Connector connector : server.getConnectors()) {
-            AbstractConnector each = (AbstractConnector) connector;
-            each.addEventListener(slowHeads);
-            each.setIdleTimeout(timeout.idle().toMillis());
-            each.setShutdownIdleTimeout(KEEP_IDLE_TIMEOUTS);
+            AbstractConnector configurable = (AbstractConnector) connector;
+            configurable.addEventListener(headerTimeout);
+            configurable.setIdleTimeout(timeouts.idle().toMillis());
+            configurable.setShutdownIdleTimeout(KEEP_IDLE_TIMEOUTS);
         }
         server.setStopTimeout(0);
     }
@@ -162,24 +162,24 @@ public final class HttpApiServer implements AutoCloseable {
             throw new IOException("the path of the socket " + socket + " is longer than " + MAX_SOCKET_PATH
                     + " characters: choose a shorter data directory");
         }
-        Optional<GroupPrincipal> owners = group.isPresent() ? Optional.of(principal(group.get())) : Optional.empty();
-        clearStale();
+        Optional<GroupPrincipal> socketGroup = group.isPresent() ? Optional.of(resolveGroup(group.get())) : Optional.empty();
+        removeStaleSocket();
         try {
             server.start();
         } catch (Exception e) {
             close();
             throw new IOException(
-                    "can't listen on " + socket + tcp.map(door -> " and " + door.address()).orElse("") + ": "
+                    "can't listen on " + socket + tcp.map(listener -> " and " + listener.address()).orElse("") + ": "
                             + e.getMessage(),
                     e);
         }
-        if (owners.isPresent()) {
-            Files.getFileAttributeView(socket, PosixFileAttributeView.class).setGroup(owners.get());
+        if (socketGroup.isPresent()) {
+            Files.getFileAttributeView(socket, PosixFileAttributeView.class).setGroup(socketGroup.get());
         }
         Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-rw----"));
     }
 
-    private static GroupPrincipal principal(String group) throws IOException {
+    private static GroupPrincipal resolveGroup(String group) throws IOException {
         try {
             return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(group);
         } catch (UserPrincipalNotFoundException e) {
@@ -187,7 +187,7 @@ public final class HttpApiServer implements AutoCloseable {
         }
     }
 
-    private void clearStale() throws IOException {
+    private void removeStaleSocket() throws IOException {
         if (!Files.exists(socket)) {
             return;
         }
@@ -209,7 +209,7 @@ public final class HttpApiServer implements AutoCloseable {
     public void stop(Duration grace) throws InterruptedException {
         try {
             CompletableFuture<Void> closed = Graceful.shutdown(server);
-            answers.endOthers(server.getConnectors());
+            inFlight.closeWhenIdle(server.getConnectors());
             closed.get(grace.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             log.info("Not every HTTP request was answered within {} ms", grace.toMillis());
@@ -222,10 +222,10 @@ public final class HttpApiServer implements AutoCloseable {
     /** Closes all connections and removes the socket file. */
     @Override
     public void close() {
-        boolean ours = server.isStarted();
+        boolean ownsSocket = server.isStarted();
         try {
             server.stop();
-            if (ours) {
+            if (ownsSocket) {
                 Files.deleteIfExists(socket);
             }
         } catch (Exception e) {
@@ -234,7 +234,7 @@ public final class HttpApiServer implements AutoCloseable {
     }
 
     /** Responds with 404 to the requests that no other handler accepts. */
-    private static final class NothingThere extends Handler.Abstract {
+    private static final class NotFoundHandler extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             JsonResponse.error(response, callback,

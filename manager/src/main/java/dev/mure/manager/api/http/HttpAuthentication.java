@@ -13,7 +13,7 @@ import org.eclipse.jetty.server.Request;
  * Identifies HTTP callers. A client on the Unix socket is an operator, because the file permissions control access; a
  * client on TCP is identified by its certificate.
  */
-public final class HttpAuthentication implements ConnectBridge.Callers {
+public final class HttpAuthentication implements ConnectBridge.Authenticator {
 
     private final AccessControl access;
 
@@ -22,9 +22,9 @@ public final class HttpAuthentication implements ConnectBridge.Callers {
     }
 
     @Override
-    public Caller of(Request request) throws StatusException {
+    public Caller authenticate(Request request) throws StatusException {
         if (!(request.getConnectionMetaData().getLocalSocketAddress() instanceof InetSocketAddress)) {
-            return Caller.ON_THIS_MACHINE;
+            return Caller.LOCAL_OPERATOR;
         }
         EndPoint.SslSessionData tls =
                 request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();

@@ -19,31 +19,31 @@ import org.eclipse.jetty.util.Callback;
 final class InFlightRequests extends Handler.Wrapper {
 
     /** Idle timeout during shutdown; long enough for data that a client has just sent to arrive. */
-    private static final Duration LAST_PAUSE = Duration.ofMillis(50);
+    private static final Duration SHUTDOWN_IDLE_TIMEOUT = Duration.ofMillis(50);
 
-    private final Duration idle;
-    private final Set<EndPoint> awaiting = new HashSet<>();
-    private boolean ending;
+    private final Duration idleTimeout;
+    private final Set<EndPoint> active = new HashSet<>();
+    private boolean shuttingDown;
 
     /**
      * @param idleTimeout the idle timeout outside shutdown
      */
-    InFlightRequests(Duration idle, Handler handler) {
+    InFlightRequests(Duration idleTimeout, Handler handler) {
         super(handler);
-        this.idle = idle;
+        this.idleTimeout = idleTimeout;
     }
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
-        EndPoint connection = connection(request);
+        EndPoint connection = rawEndPoint(request);
         request.addIdleTimeoutListener(_ -> false);
-        begun(connection);
-        Request.addCompletionListener(request, _ -> answered(connection));
+        onRequestStarted(connection);
+        Request.addCompletionListener(request, _ -> onRequestCompleted(connection));
         return super.handle(request, response, callback);
     }
 
     /** Returns the raw endpoint below TLS, which is the one that the connector tracks. */
-    private static EndPoint connection(Request request) {
+    private static EndPoint rawEndPoint(Request request) {
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         while (connection instanceof EndPoint.Wrapper wrapper) {
             connection = wrapper.unwrap();
@@ -51,26 +51,26 @@ final class InFlightRequests extends Handler.Wrapper {
         return connection;
     }
 
-    private synchronized void begun(EndPoint connection) {
-        awaiting.add(connection);
-        if (ending) {
-            connection.setIdleTimeout(idle.toMillis());
+    private synchronized void onRequestStarted(EndPoint connection) {
+        active.add(connection);
+        if (shuttingDown) {
+            connection.setIdleTimeout(idleTimeout.toMillis());
         }
     }
 
-    private synchronized void answered(EndPoint connection) {
-        awaiting.remove(connection);
-        if (ending) {
-            connection.setIdleTimeout(LAST_PAUSE.toMillis());
+    private synchronized void onRequestCompleted(EndPoint connection) {
+        active.remove(connection);
+        if (shuttingDown) {
+            connection.setIdleTimeout(SHUTDOWN_IDLE_TIMEOUT.toMillis());
         }
     }
 
     /** Closes each connection as soon as it has no request in flight. */
-    synchronized void endOthers(Connector... connectors) {
-        ending = true;
+    synchronized void closeWhenIdle(Connector... connectors) {
+        shuttingDown = true;
         Arrays.stream(connectors)
                 .flatMap(connector -> connector.getConnectedEndPoints().stream())
-                .filter(connection -> !awaiting.contains(connection))
-                .forEach(connection -> connection.setIdleTimeout(LAST_PAUSE.toMillis()));
+                .filter(connection -> !active.contains(connection))
+                .forEach(connection -> connection.setIdleTimeout(SHUTDOWN_IDLE_TIMEOUT.toMillis()));
     }
 }

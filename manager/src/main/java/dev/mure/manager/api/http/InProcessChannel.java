@@ -49,7 +49,7 @@ public final class InProcessChannel implements AutoCloseable {
         return executor;
     }
 
-    Channel as(Caller caller) {
+    Channel forCaller(Caller caller) {
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(caller.headers()));
     }
 

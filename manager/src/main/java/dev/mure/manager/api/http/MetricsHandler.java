@@ -28,11 +28,11 @@ public final class MetricsHandler extends Handler.Abstract {
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
-        if (!ReadOnlyRequests.of(request, path)) {
+        if (!ReadOnlyRequests.matches(request, path)) {
             return false;
         }
         try {
-            Metrics.Page page = metrics.get().page(request.getHeaders().get(HttpHeader.ACCEPT));
+            Metrics.Scrape page = metrics.get().scrape(request.getHeaders().get(HttpHeader.ACCEPT));
             JsonResponse.send(response, callback, 200, page.contentType(), page.text().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             JsonResponse.error(response, callback,

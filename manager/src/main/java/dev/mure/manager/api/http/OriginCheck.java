@@ -26,7 +26,7 @@ final class OriginCheck extends Handler.Wrapper {
     @Override
     public boolean handle(Request request, Response response, Callback callback) throws Exception {
         if (request.getConnectionMetaData().getLocalSocketAddress() instanceof InetSocketAddress
-                && isOfAnotherPage(request.getHeaders().get(HttpHeader.HOST),
+                && isCrossOrigin(request.getHeaders().get(HttpHeader.HOST),
                         request.getHeaders().get(HttpHeader.ORIGIN))) {
             JsonResponse.error(response, callback, Status.PERMISSION_DENIED
                     .withDescription("requests of other web pages (Origin header) are not answered"));
@@ -35,7 +35,7 @@ final class OriginCheck extends Handler.Wrapper {
         return super.handle(request, response, callback);
     }
 
-    private static boolean isOfAnotherPage(@Nullable String host, @Nullable String origin) {
+    private static boolean isCrossOrigin(@Nullable String host, @Nullable String origin) {
         return origin != null && (host == null || !authority(origin).equals(host.toLowerCase(Locale.ROOT)));
     }
 

@@ -8,8 +8,8 @@ final class ReadOnlyRequests {
     private ReadOnlyRequests() {}
 
     /** True if this is a GET or HEAD request for the given path. */
-    static boolean of(Request request, String path) {
-        boolean reads = request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
-        return reads && Request.getPathInContext(request).equals(path);
+    static boolean matches(Request request, String path) {
+        boolean readOnly = request.getMethod().equals("GET") || request.getMethod().equals("HEAD");
+        return readOnly && Request.getPathInContext(request).equals(path);
     }
 }

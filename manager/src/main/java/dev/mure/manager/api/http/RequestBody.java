@@ -43,14 +43,14 @@ final class RequestBody {
 
     private static void discard(InputStream in) throws IOException {
         byte[] buffer = new byte[1 << 16];
-        int left = MAX_DISCARDED_BYTES;
-        for (int read = 0; read >= 0 && left > 0; left -= read) {
+        int remaining = MAX_DISCARDED_BYTES;
+        for (int read = 0; read >= 0 && remaining > 0; remaining -= read) {
             read = in.read(buffer);
         }
     }
 
     /** Extracts the single message from a body of enveloped messages. */
-    static byte[] onlyEnvelope(byte[] body) throws StatusException {
+    static byte[] unwrapSingleMessage(byte[] body) throws StatusException {
         ByteBuffer in = ByteBuffer.wrap(body);
         if (in.remaining() < StreamFrame.HEADER_BYTES) {
             throw invalid("the request has no enveloped message");
@@ -69,7 +69,7 @@ final class RequestBody {
         return message;
     }
 
-    private static StatusException invalid(String line) {
-        return Status.INVALID_ARGUMENT.withDescription(line).asException();
+    private static StatusException invalid(String message) {
+        return Status.INVALID_ARGUMENT.withDescription(message).asException();
     }
 }

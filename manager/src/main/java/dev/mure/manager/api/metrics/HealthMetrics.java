@@ -13,8 +13,8 @@ public final class HealthMetrics {
      *
      * @param notServingReason the reason why the manager cannot serve, if any
      */
-    public static void add(Metrics metrics, Supplier<Optional<String>> obstacle) {
+    public static void register(Metrics metrics, Supplier<Optional<String>> notServingReason) {
         metrics.gauge("mure_ready", "1 while this manager can serve, else 0; /health/ready says why not.",
-                () -> obstacle.get().isEmpty() ? 1 : 0);
+                () -> notServingReason.get().isEmpty() ? 1 : 0);
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Metrics {
 
     /** Histogram bucket bounds in seconds, from a commit on a fast disk to the longest time that a client waits. */
-    private static final double[] LATENCY_SECONDS =
+    private static final double[] LATENCY_BUCKETS_SECONDS =
             {0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 
     /**
@@ -32,13 +32,13 @@ public final class Metrics {
      *
      * @param contentType the content type, including the format version
      */
-    public record Page(String contentType, String text) {}
+    public record Scrape(String contentType, String text) {}
 
     private final PrometheusRegistry registry = new PrometheusRegistry();
     private final ExpositionFormats formats = ExpositionFormats.init();
 
     /** Registers the process and JVM metrics: {@code process_…} and {@code jvm_…}. */
-    public void addProcess() {
+    public void registerProcessMetrics() {
         JvmMetrics.builder().register(registry);
     }
 
@@ -47,25 +47,25 @@ public final class Metrics {
      *
      * @param accept the HTTP Accept header; if null, the Prometheus text format is used
      */
-    public Page page(@Nullable String accept) throws IOException {
+    public Scrape scrape(@Nullable String accept) throws IOException {
         ExpositionFormatWriter writer = formats.getOpenMetricsTextFormatWriter().accepts(accept)
                 ? formats.getOpenMetricsTextFormatWriter()
                 : formats.getPrometheusTextFormatWriter();
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         writer.write(text, registry.scrape());
-        return new Page(writer.getContentType(), text.toString(StandardCharsets.UTF_8));
+        return new Scrape(writer.getContentType(), text.toString(StandardCharsets.UTF_8));
     }
 
     /** Registers a gauge that is evaluated at each scrape. */
     void gauge(String name, String help, DoubleSupplier value) {
-        GaugeWithCallback.builder().name(name).help(help).callback(to -> to.call(value.getAsDouble()))
+        GaugeWithCallback.builder().name(name).help(help).callback(callback -> callback.call(value.getAsDouble()))
                 .register(registry);
     }
 
     /** Registers a gauge that is omitted while its value is unknown. */
     void gaugeIfKnown(String name, String help, Supplier<OptionalDouble> value) {
         GaugeWithCallback.builder().name(name).help(help)
-                .callback(to -> value.get().ifPresent(known -> to.call(known)))
+                .callback(callback -> value.get().ifPresent(known -> callback.call(known)))
                 .register(registry);
     }
 
@@ -91,7 +91,7 @@ public final class Metrics {
      * {@code _total}.
      */
     void counter(String name, String help, LongSupplier value) {
-        CounterWithCallback.builder().name(name).help(help).callback(to -> to.call((double) value.getAsLong()))
+        CounterWithCallback.builder().name(name).help(help).callback(callback -> callback.call((double) value.getAsLong()))
                 .register(registry);
     }
 
@@ -108,6 +108,6 @@ public final class Metrics {
     /** Registers a histogram of durations in seconds. */
     Histogram latency(String name, String help, String... labels) {
         return Histogram.builder().name(name).help(help).labelNames(labels).classicOnly()
-                .classicUpperBounds(LATENCY_SECONDS).withoutExemplars().register(registry);
+                .classicUpperBounds(LATENCY_BUCKETS_SECONDS).withoutExemplars().register(registry);
     }
 }

@@ -14,13 +14,13 @@ import java.util.function.LongSupplier;
  */
 public final class ProposalMetrics {
 
-    private static final double NANOS = 1e9;
+    private static final double NANOS_PER_SECOND = 1e9;
 
     private final LongSupplier nanoTime;
-    private final Histogram seconds;
+    private final Histogram latency;
     private final Counter outcomes;
     private final LongAdder transactions = new LongAdder();
-    private final LongAdder underWay = new LongAdder();
+    private final LongAdder inFlight = new LongAdder();
 
     /**
      * Registers the metrics.
@@ -30,37 +30,37 @@ public final class ProposalMetrics {
     public ProposalMetrics(Metrics metrics, TermDecisions leadership, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
         metrics.gauge("mure_decisions_waiting", "Requests that wait for the leader's thread here.",
-                leadership::waiting);
+                leadership::queueSize);
         metrics.gauge("mure_proposals_in_flight", "Log entries that this leader proposed and whose outcome is open.",
-                underWay::sum);
+                inFlight::sum);
         outcomes = metrics.counter("mure_proposals_total",
                 "Log entries that this manager proposed while it led, by outcome.", "outcome");
         metrics.counter("mure_proposed_transactions_total", "Transactions in the log entries that were proposed.",
                 transactions::sum);
-        seconds = metrics.latency("mure_proposal_seconds",
+        latency = metrics.latency("mure_proposal_seconds",
                 "Time from proposing a log entry until it was committed and applied here.");
     }
 
     /** Wraps a term's log so that its proposals are measured. */
-    public BatchLog measured(BatchLog log) {
+    public BatchLog instrument(BatchLog log) {
         return batch -> {
-            long begun = nanoTime.getAsLong();
-            underWay.increment();
+            long startNanos = nanoTime.getAsLong();
+            inFlight.increment();
             transactions.add(batch.getTransactionsCount());
             return log.submit(batch).whenComplete((outcome, failure) -> {
-                underWay.decrement();
+                inFlight.decrement();
                 if (outcome instanceof CommitOutcome.Applied) {
-                    seconds.observe((nanoTime.getAsLong() - begun) / NANOS);
+                    latency.observe((nanoTime.getAsLong() - startNanos) / NANOS_PER_SECOND);
                 }
-                outcomes.labelValues(failure == null ? word(outcome) : "unknown").inc();
+                outcomes.labelValues(failure == null ? outcomeLabel(outcome) : "unknown").inc();
             });
         };
     }
 
-    private static String word(CommitOutcome outcome) {
+    private static String outcomeLabel(CommitOutcome outcome) {
         return switch (outcome) {
             case CommitOutcome.Applied _ -> "applied";
-            case CommitOutcome.Refused _ -> "refused";
+            case CommitOutcome.Dropped _ -> "refused";
             case CommitOutcome.Unknown _ -> "unknown";
         };
     }

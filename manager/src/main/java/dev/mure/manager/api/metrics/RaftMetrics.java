@@ -14,28 +14,28 @@ import java.util.Locale;
 public final class RaftMetrics {
 
     /** A live follower responds several times within this window. */
-    private static final Duration HEARD_LATELY = Duration.ofSeconds(1);
+    private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(1);
 
     private final RaftMember member;
-    private final RaftStats measured;
+    private final RaftStats stats;
 
     private RaftMetrics(RaftMember member) {
         this.member = member;
-        measured = member.figures();
+        stats = member.stats();
     }
 
     /** Registers the metrics. */
-    public static void add(Metrics metrics, RaftMember member) {
+    public static void register(Metrics metrics, RaftMember member) {
         RaftMetrics raft = new RaftMetrics(member);
-        raft.addPosition(metrics);
-        raft.addElections(metrics);
-        raft.addLog(metrics);
+        raft.registerPosition(metrics);
+        raft.registerElections(metrics);
+        raft.registerLog(metrics);
     }
 
-    private void addPosition(Metrics metrics) {
+    private void registerPosition(Metrics metrics) {
         metrics.gauge("mure_raft_term", "Newest Raft term that this manager knows of.", member::currentTerm);
         metrics.gauges("mure_raft_role", "What this manager is in Raft: 1 for the role that it has.", "role",
-                this::role);
+                this::collectRole);
         metrics.gauge("mure_raft_commit_index", "Log index up to which this manager knows the log to be committed.",
                 member::commitIndex);
         metrics.gauge("mure_raft_applied_index", "Log index of the last entry that this manager has applied.",
@@ -46,45 +46,45 @@ public final class RaftMetrics {
                 () -> Math.max(0, member.commitIndex() - member.feed().logIndex()));
         metrics.gauges("mure_raft_follower_lag_entries",
                 "Committed log entries that another member is not known to have; told by the leader only.", "peer",
-                to -> member.lag().forEach((peer, lag) -> {
+                callback -> member.lag().forEach((peer, lag) -> {
                     if (!peer.equals(member.peerId())) {
-                        to.call(lag, peer);
+                        callback.call(lag, peer);
                     }
                 }));
         metrics.gauge("mure_raft_voters", "Members that vote.", () -> member.voters().size());
         metrics.gauge("mure_raft_voters_answering",
                 "Voters that answer the leader, the leader included; 0 where this manager does not lead.",
-                () -> member.reachableVoters(HEARD_LATELY).size());
+                () -> member.reachableVoters(REACHABLE_WINDOW).size());
     }
 
-    private void role(GaugeWithCallback.Callback to) {
-        MemberRole present = member.role();
+    private void collectRole(GaugeWithCallback.Callback callback) {
+        MemberRole current = member.role();
         for (MemberRole role : MemberRole.values()) {
-            to.call(role == present ? 1 : 0, role.name().toLowerCase(Locale.ROOT));
+            callback.call(role == current ? 1 : 0, role.name().toLowerCase(Locale.ROOT));
         }
     }
 
-    private void addElections(Metrics metrics) {
+    private void registerElections(Metrics metrics) {
         metrics.counter("mure_raft_elections_total", "Elections in which this manager stood, won or not.",
-                measured::elections);
+                stats::elections);
         metrics.counter("mure_raft_election_timeouts_total",
-                "Elections in which this manager stood and too few answered in time.", measured::electionTimeouts);
+                "Elections in which this manager stood and too few answered in time.", stats::electionTimeouts);
         metrics.counter("mure_raft_leader_changes_total",
-                "Times that this manager came to know of a leader, itself included.", member::leadersFound);
+                "Times that this manager came to know of a leader, itself included.", member::leaderChanges);
     }
 
-    private void addLog(Metrics metrics) {
+    private void registerLog(Metrics metrics) {
         metrics.summary("mure_raft_log_sync_seconds",
                 "Time that it took to force the log to disk (fsync): quantiles of the last minutes.",
-                to -> tell(measured.logSync(), to));
+                callback -> collectSummary(stats.logSync(), callback));
         metrics.summary("mure_raft_log_append_seconds",
                 "Time from handing an entry to this manager's log until it is on its disk: quantiles of the last minutes.",
-                to -> tell(measured.logAppend(), to));
+                callback -> collectSummary(stats.logAppend(), callback));
     }
 
     /** The sum is NaN, because Ratis does not track it. */
-    private static void tell(RaftStats.Durations durations, SummaryWithCallback.Callback to) {
-        to.call(durations.count(), Double.NaN, Quantiles.of(new Quantile(0.5, durations.median()),
-                new Quantile(0.99, durations.p99()), new Quantile(1, durations.longest())));
+    private static void collectSummary(RaftStats.Durations durations, SummaryWithCallback.Callback callback) {
+        callback.call(durations.count(), Double.NaN, Quantiles.of(new Quantile(0.5, durations.median()),
+                new Quantile(0.99, durations.p99()), new Quantile(1, durations.max())));
     }
 }

@@ -9,23 +9,23 @@ import java.time.Duration;
 /** Metrics of the API calls, by method. */
 public final class RequestMetrics implements CallLogger.Listener {
 
-    private static final double NANOS = 1e9;
+    private static final double NANOS_PER_SECOND = 1e9;
 
     private final Counter calls;
-    private final Histogram seconds;
+    private final Histogram latency;
 
     /** Registers the metrics. */
     public RequestMetrics(Metrics metrics) {
         calls = metrics.counter("mure_calls_total", "Calls of the APIs that ended, by method and gRPC status.",
                 "method",
                 "code");
-        seconds = metrics.latency("mure_call_seconds",
+        latency = metrics.latency("mure_call_seconds",
                 "Time from the whole request until the end of its answer, for calls that answer once.", "method");
     }
 
     @Override
-    public void ended(String method, Status.Code code, Duration took) {
+    public void onCompleted(String method, Status.Code code, Duration duration) {
         calls.labelValues(method, code.name()).inc();
-        seconds.labelValues(method).observe(took.toNanos() / NANOS);
+        latency.labelValues(method).observe(duration.toNanos() / NANOS_PER_SECOND);
     }
 }

@@ -8,7 +8,7 @@ public final class SessionMetrics {
     private SessionMetrics() {}
 
     /** Registers the metrics. */
-    public static void add(Metrics metrics, Dispatcher dispatcher) {
+    public static void register(Metrics metrics, Dispatcher dispatcher) {
         metrics.gauge("mure_agent_sessions", "Agents that have a session with this manager.",
                 dispatcher::sessionCount);
         metrics.gauge("mure_agent_streams", "Streams of agents that are open, with or without a session.",
@@ -17,6 +17,6 @@ public final class SessionMetrics {
                 dispatcher::openedSessions);
         metrics.gauge("mure_agent_reports_waiting",
                 "Sessions of which something was reported that the leader has not committed yet.",
-                dispatcher::reportsWaiting);
+                dispatcher::pendingReportCount);
     }
 }

@@ -17,17 +17,17 @@ import java.util.stream.Collectors;
  */
 public final class UsageMetrics {
 
-    private static final double NANOS = 1e9;
+    private static final double NANOS_PER_SECOND = 1e9;
     private static final List<String> TASK_LABELS = List.of("service", "task", "task_id", "node");
 
     private UsageMetrics() {}
 
     /** Returns the totals by service and by node. */
-    public static Metrics ofSums(GetUsageResponse usage) {
+    public static Metrics ofTotals(GetUsageResponse usage) {
         Metrics metrics = new Metrics();
-        sums(metrics, "service", usage.getServicesList(), ServiceUsage::getServiceName, ServiceUsage::getUsage);
-        sums(metrics, "node", usage.getNodesList(), NodeUsage::getNodeName, NodeUsage::getUsage);
-        byName(metrics, "mure_node_unmeasured_tasks", "Tasks that are in no sum, since their node did not tell.",
+        registerTotals(metrics, "service", usage.getServicesList(), ServiceUsage::getServiceName, ServiceUsage::getUsage);
+        registerTotals(metrics, "node", usage.getNodesList(), NodeUsage::getNodeName, NodeUsage::getUsage);
+        registerByName(metrics, "mure_node_unmeasured_tasks", "Tasks that are in no sum, since their node did not tell.",
                 "node", usage.getUnmeasuredList(), UnmeasuredNode::getNodeName, UnmeasuredNode::getTasks);
         return metrics;
     }
@@ -36,9 +36,9 @@ public final class UsageMetrics {
     public static Metrics ofTasks(List<TaskUsage> tasks) {
         Metrics metrics = new Metrics();
         metrics.gauges("mure_task_memory_bytes", "Memory that a task uses.", TASK_LABELS,
-                to -> tasks.forEach(task -> to.call((double) task.getUsage().getMemoryBytes(), labels(task))));
+                callback -> tasks.forEach(task -> callback.call((double) task.getUsage().getMemoryBytes(), labels(task))));
         metrics.counters("mure_task_cpu_seconds_total", "Processor time of a task since it started.", TASK_LABELS,
-                to -> tasks.forEach(task -> to.call(task.getCpuNanos() / NANOS, labels(task))));
+                callback -> tasks.forEach(task -> callback.call(task.getCpuNanos() / NANOS_PER_SECOND, labels(task))));
         return metrics;
     }
 
@@ -46,22 +46,22 @@ public final class UsageMetrics {
         return new String[]{task.getServiceName(), task.getTaskName(), task.getTaskId(), task.getNodeName()};
     }
 
-    private static <T> void sums(Metrics metrics, String kind, List<T> all, Function<T, String> name,
+    private static <T> void registerTotals(Metrics metrics, String kind, List<T> items, Function<T, String> name,
             Function<T, Usage> usage) {
-        byName(metrics, "mure_" + kind + "_memory_bytes", "Memory that the tasks of a " + kind + " use.", kind, all,
-                name, each -> (double) usage.apply(each).getMemoryBytes());
-        byName(metrics, "mure_" + kind + "_cpu_cores", "Cores that the tasks of a " + kind + " keep busy.", kind, all,
-                name, each -> usage.apply(each).getNanoCpus() / NANOS);
+        registerByName(metrics, "mure_" + kind + "_memory_bytes", "Memory that the tasks of a " + kind + " use.", kind, items,
+                name, item -> (double) usage.apply(item).getMemoryBytes());
+        registerByName(metrics, "mure_" + kind + "_cpu_cores", "Cores that the tasks of a " + kind + " keep busy.", kind, items,
+                name, item -> usage.apply(item).getNanoCpus() / NANOS_PER_SECOND);
     }
 
     /**
      * Sums by name, because a service that is being removed shares its name with its successor, and nodes may share a
      * name too.
      */
-    private static <T> void byName(Metrics metrics, String metric, String help, String label, List<T> all,
+    private static <T> void registerByName(Metrics metrics, String metric, String help, String label, List<T> items,
             Function<T, String> name, ToDoubleFunction<T> value) {
         metrics.gauges(metric, help, label,
-                to -> all.stream().collect(Collectors.groupingBy(name, Collectors.summingDouble(value)))
-                        .forEach((each, sum) -> to.call(sum, each)));
+                callback -> items.stream().collect(Collectors.groupingBy(name, Collectors.summingDouble(value)))
+                        .forEach((item, sum) -> callback.call(sum, item)));
     }
 }

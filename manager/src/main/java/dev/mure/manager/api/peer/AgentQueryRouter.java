@@ -16,16 +16,16 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** Routes a query to an agent through the manager that holds the agent's session. */
-public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries here, ManagerChannels channels)
+public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries local, ManagerChannels channels)
         implements
             AgentQueries {
 
     @Override
-    public AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+    public AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout)
             throws StatusException, InterruptedException {
         String managerId = state.current().node(nodeId).map(Node::getSession).map(Session::getManagerId).orElse("");
         if (managerId.equals(selfId)) {
-            return here.ask(nodeId, question, timeout);
+            return local.query(nodeId, query, timeout);
         }
         String address = state.current().node(managerId).map(node -> node.getManager().getGrpcAddress()).orElse("");
         if (address.isEmpty()) {
@@ -34,7 +34,7 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries h
         try {
             return PeerGrpc.newBlockingStub(channels.to(address))
                     .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                    .askAgent(AskAgentRequest.newBuilder().setNodeId(nodeId).setQuestion(question).build())
+                    .askAgent(AskAgentRequest.newBuilder().setNodeId(nodeId).setQuestion(query).build())
                     .getAnswer();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {

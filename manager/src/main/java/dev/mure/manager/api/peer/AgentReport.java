@@ -39,27 +39,27 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
     @Override
     public DecisionResult<ReportResponse> decide(ClusterState pending, long nowMillis) {
         List<Mutation> mutations = new ArrayList<>();
-        Map<String, String> openedHere = new HashMap<>();
+        Map<String, String> openedSessions = new HashMap<>();
         for (SessionOpened opened : report.getOpenedList()) {
             open(pending, opened, mutations);
-            openedHere.put(opened.getNodeId(), opened.getSessionId());
+            openedSessions.put(opened.getNodeId(), opened.getSessionId());
         }
-        for (NodeObservations seen : report.getObservedList()) {
-            if (seen.getSessionId().equals(sessionOf(pending, seen.getNodeId(), openedHere))) {
-                observe(pending, seen, mutations);
-                if (seen.hasContainers()) {
-                    NodeContainers.update(pending, seen.getNodeId(), seen.getContainers()).ifPresent(mutations::add);
+        for (NodeObservations observed : report.getObservedList()) {
+            if (observed.getSessionId().equals(sessionOf(pending, observed.getNodeId(), openedSessions))) {
+                observe(pending, observed, mutations);
+                if (observed.hasContainers()) {
+                    NodeContainers.update(pending, observed.getNodeId(), observed.getContainers()).ifPresent(mutations::add);
                 }
-                noteTrouble(pending, seen, openedHere.containsKey(seen.getNodeId()), mutations);
+                recordProblem(pending, observed, openedSessions.containsKey(observed.getNodeId()), mutations);
             }
         }
-        mutations.addAll(VolumeDeletions.noted(pending, report.getObservedList()
+        mutations.addAll(VolumeDeletions.recordResults(pending, report.getObservedList()
                 .stream()
-                .filter(seen -> seen.getSessionId().equals(sessionOf(pending, seen.getNodeId(), openedHere)))
+                .filter(observed -> observed.getSessionId().equals(sessionOf(pending, observed.getNodeId(), openedSessions)))
                 .toList()));
         for (SessionLost lost : report.getLostList()) {
-            if (lost.getSessionId().equals(sessionOf(pending, lost.getNodeId(), openedHere))
-                    && !alreadyLost(pending, lost)) {
+            if (lost.getSessionId().equals(sessionOf(pending, lost.getNodeId(), openedSessions))
+                    && !isAlreadyLost(pending, lost)) {
                 mutations.add(Mutation.newBuilder()
                         .setLoseSession(
                                 LoseSession.newBuilder()
@@ -74,23 +74,23 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
     }
 
     private void open(ClusterState pending, SessionOpened opened, List<Mutation> mutations) {
-        if (pending.nodeRemoved(opened.getNodeId())) {
+        if (pending.isNodeRemoved(opened.getNodeId())) {
             return;
         }
-        Optional<Node> known = pending.node(opened.getNodeId());
+        Optional<Node> existing = pending.node(opened.getNodeId());
         String name = opened.getNodeName().isEmpty()
-                ? known.map(Node::getName).orElse(opened.getDescription().getHostname())
+                ? existing.map(Node::getName).orElse(opened.getDescription().getHostname())
                 : opened.getNodeName();
-        if (known.isEmpty() || !known.get().getName().equals(name)) {
+        if (existing.isEmpty() || !existing.get().getName().equals(name)) {
             mutations.add(Mutation.newBuilder()
                     .setPutNode(PutNode.newBuilder()
                             .setId(opened.getNodeId())
                             .setName(name)
-                            .setAvailability(known.map(Node::getAvailability).orElse(Node.Availability.ACTIVE))
-                            .addAllLabels(known.map(Node::getLabelsList).orElse(List.of())))
+                            .setAvailability(existing.map(Node::getAvailability).orElse(Node.Availability.ACTIVE))
+                            .addAllLabels(existing.map(Node::getLabelsList).orElse(List.of())))
                     .build());
         }
-        if (!isHeld(known, opened.getSessionId())) {
+        if (!isHeld(existing, opened.getSessionId())) {
             mutations.add(Mutation.newBuilder()
                     .setOpenSession(OpenSession.newBuilder()
                             .setNodeId(opened.getNodeId())
@@ -99,7 +99,7 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
                             .setDescription(opened.getDescription()))
                     .build());
         }
-        mutations.addAll(PredecessorNodes.replaced(pending, opened.getNodeId(), opened.getNeighboursList(),
+        mutations.addAll(PredecessorNodes.takeOver(pending, opened.getNodeId(), opened.getNeighboursList(),
                 opened.getVolumesList()));
         for (String taskId : opened.getUnknownTaskIdsList()) {
             if (pending.task(taskId).isEmpty()) {
@@ -110,18 +110,18 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
         }
     }
 
-    private static void observe(ClusterState pending, NodeObservations seen, List<Mutation> mutations) {
-        for (TaskObservation observation : seen.getObservationsList()) {
-            boolean news = pending.task(observation.getTaskId())
-                    .filter(task -> task.getNodeId().equals(seen.getNodeId()))
-                    .filter(task -> TaskStates.isNews(task.getStatus(), observation.getStatus()))
+    private static void observe(ClusterState pending, NodeObservations observed, List<Mutation> mutations) {
+        for (TaskObservation observation : observed.getObservationsList()) {
+            boolean changed = pending.task(observation.getTaskId())
+                    .filter(task -> task.getNodeId().equals(observed.getNodeId()))
+                    .filter(task -> TaskStates.isNewStatus(task.getStatus(), observation.getStatus()))
                     .isPresent();
-            if (news) {
+            if (changed) {
                 mutations.add(Mutation.newBuilder()
                         .setObserveTask(ObserveTask.newBuilder()
                                 .setTaskId(observation.getTaskId())
-                                .setNodeId(seen.getNodeId())
-                                .setSessionId(seen.getSessionId())
+                                .setNodeId(observed.getNodeId())
+                                .setSessionId(observed.getSessionId())
                                 .setStatus(observation.getStatus()))
                         .build());
             }
@@ -131,24 +131,24 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
     /**
      * @param opened true if the same report opened the session, which makes the node ready
      */
-    private static void noteTrouble(ClusterState pending, NodeObservations seen, boolean opened,
+    private static void recordProblem(ClusterState pending, NodeObservations observed, boolean opened,
             List<Mutation> mutations) {
-        boolean news = seen.hasTrouble() && (opened || pending.node(seen.getNodeId())
+        boolean changed = observed.hasTrouble() && (opened || pending.node(observed.getNodeId())
                 .filter(node -> node.getState() == NodeState.NODE_STATE_READY
-                        && !node.getMessage().equals(seen.getTrouble()))
+                        && !node.getMessage().equals(observed.getTrouble()))
                 .isPresent());
-        if (news) {
+        if (changed) {
             mutations.add(Mutation.newBuilder()
                     .setSetNodeState(SetNodeState.newBuilder()
-                            .setNodeId(seen.getNodeId())
+                            .setNodeId(observed.getNodeId())
                             .setState(NodeState.NODE_STATE_READY)
-                            .setMessage(seen.getTrouble()))
+                            .setMessage(observed.getTrouble()))
                     .build());
         }
     }
 
-    private static String sessionOf(ClusterState pending, String nodeId, Map<String, String> openedHere) {
-        return Optional.ofNullable(openedHere.get(nodeId))
+    private static String sessionOf(ClusterState pending, String nodeId, Map<String, String> openedSessions) {
+        return Optional.ofNullable(openedSessions.get(nodeId))
                 .or(() -> pending.node(nodeId).map(Node::getSession).map(Session::getId))
                 .orElse("");
     }
@@ -159,7 +159,7 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
                 .isPresent();
     }
 
-    private static boolean alreadyLost(ClusterState pending, SessionLost lost) {
+    private static boolean isAlreadyLost(ClusterState pending, SessionLost lost) {
         return pending.node(lost.getNodeId())
                 .map(Node::getSession)
                 .filter(session -> session.getId().equals(lost.getSessionId()) && session.getLostClockMillis() != 0)

@@ -21,24 +21,24 @@ public final class LeaderReporter implements AgentReporter {
 
     private final Decisions decisions;
     private final LeaderClient leader;
-    private final RouteAcks routes;
+    private final RouteAcks routeAcks;
 
     /**
      * @param routeAcks the leader's record of the routes that nodes have acknowledged
      */
-    public LeaderReporter(Decisions decisions, LeaderClient leader, RouteAcks routes) {
+    public LeaderReporter(Decisions decisions, LeaderClient leader, RouteAcks routeAcks) {
         this.decisions = decisions;
         this.leader = leader;
-        this.routes = routes;
+        this.routeAcks = routeAcks;
     }
 
     @Override
     public ReportResponse report(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
-        return decisions.leading() ? here(request, timeout) : there(request, timeout);
+        return decisions.isLeader() ? commitLocally(request, timeout) : sendToLeader(request, timeout);
     }
 
-    private ReportResponse here(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
-        routes.note(request);
+    private ReportResponse commitLocally(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+        routeAcks.record(request);
         try {
             return decisions.commit(new AgentReport(request), timeout);
         } catch (RejectedException e) {
@@ -50,13 +50,13 @@ public final class LeaderReporter implements AgentReporter {
         }
     }
 
-    private ReportResponse there(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
-        return switch (leader.ask(PeerGrpc.getReportMethod(), request, timeout)) {
-            case LeaderClient.Outcome.Answered<ReportResponse>(ReportResponse answer) -> answer;
+    private ReportResponse sendToLeader(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+        return switch (leader.call(PeerGrpc.getReportMethod(), request, timeout)) {
+            case LeaderClient.Outcome.Succeeded<ReportResponse>(ReportResponse response) -> response;
             case LeaderClient.Outcome.Failed<ReportResponse>(Status status, Metadata trailers) ->
                     throw status.asException(trailers);
-            case LeaderClient.Outcome.NotTaken<ReportResponse>(String why) ->
-                    throw Status.UNAVAILABLE.withDescription("no leader: " + why).asException();
+            case LeaderClient.Outcome.NotApplied<ReportResponse>(String reason) ->
+                    throw Status.UNAVAILABLE.withDescription("no leader: " + reason).asException();
         };
     }
 }

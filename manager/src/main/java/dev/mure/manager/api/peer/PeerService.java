@@ -59,7 +59,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private final Membership membership;
     private final Supplier<KeyRing> keys;
     private final AgentQueries agents;
-    private final RouteAcks routes;
+    private final RouteAcks routeAcks;
 
     /**
      * Creates the service of one manager.
@@ -69,19 +69,19 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
      * @param routeAcks the leader's record of the routes that nodes have acknowledged
      */
     public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
-            Supplier<KeyRing> keys, AgentQueries agents, RouteAcks routes) {
+            Supplier<KeyRing> keys, AgentQueries agents, RouteAcks routeAcks) {
         this.decisions = decisions;
         this.state = state;
         this.readIndex = readIndex;
         this.membership = membership;
         this.keys = keys;
         this.agents = agents;
-        this.routes = routes;
+        this.routeAcks = routeAcks;
     }
 
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> out) {
-        UnaryHandler.answer(out, () -> DescribeClusterResponse.newBuilder()
+        UnaryHandler.respond(out, () -> DescribeClusterResponse.newBuilder()
                 .setClusterId(cluster().getId())
                 .setRaftGroupId(membership.groupId())
                 .build());
@@ -89,12 +89,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void getDataKeys(GetDataKeysRequest request, StreamObserver<GetDataKeysResponse> out) {
-        UnaryHandler.answer(out, () -> {
-            requireOurs(request.getClusterId(), "join");
+        UnaryHandler.respond(out, () -> {
+            requireSameCluster(request.getClusterId(), "join");
             ClusterState now = state.current();
             return GetDataKeysResponse.newBuilder()
-                    .setRing(keys.get().message())
-                    .setUnlockKey(EncryptionKeys.cluster(now).getEncryption().getUnlockKey())
+                    .setRing(keys.get().toProto())
+                    .setUnlockKey(EncryptionKeys.requireCluster(now).getEncryption().getUnlockKey())
                     .setIndex(now.index())
                     .build();
         });
@@ -102,8 +102,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> out) {
-        UnaryHandler.answer(out, () -> {
-            check(request);
+        UnaryHandler.respond(out, () -> {
+            validate(request);
             membership.admit(request, LeaderForwarding.timeLeft());
             return AdmitManagerResponse.getDefaultInstance();
         });
@@ -111,14 +111,14 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void releaseManager(ReleaseManagerRequest request, StreamObserver<ReleaseManagerResponse> out) {
-        UnaryHandler.answer(out, () -> {
-            requireOurs(request.getClusterId(), "leave");
+        UnaryHandler.respond(out, () -> {
+            requireSameCluster(request.getClusterId(), "leave");
             requireSelf(request.getNodeId());
             RequestChecks.require(!request.getRaftPeerId().isEmpty(),
                     "a manager that leaves must name its raft peer id");
-            Deadline end = Deadline.in(LeaderForwarding.timeLeft());
-            membership.release(request.getRaftPeerId(), LeaderForwarding.timeLeft());
-            boolean _ = decisions.commit(unlist(request), end.left());
+            Deadline deadline = Deadline.after(LeaderForwarding.timeLeft());
+            membership.removeVoter(request.getRaftPeerId(), LeaderForwarding.timeLeft());
+            boolean _ = decisions.commit(deregister(request), deadline.remaining());
             return ReleaseManagerResponse.getDefaultInstance();
         });
     }
@@ -127,7 +127,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
      * Removes the manager from the node list. A node that never had an agent is deleted; on any other node the agent
      * leaves as well.
      */
-    private static Decision<Boolean> unlist(ReleaseManagerRequest request) {
+    private static Decision<Boolean> deregister(ReleaseManagerRequest request) {
         return (pending, now) -> {
             Optional<Node> leaving = pending.node(request.getNodeId())
                     .filter(node -> node.getManager().getRaftPeerId().equals(request.getRaftPeerId()));
@@ -142,7 +142,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                 mutations.add(Mutation.newBuilder().setForgetNode(request.getNodeId()).build());
             }
             pending.cluster()
-                    .map(cluster -> Demotion.revoking(cluster, leaving.get(), now))
+                    .map(cluster -> Demotion.withKeysRevoked(cluster, leaving.get(), now))
                     .ifPresent(cluster -> mutations.add(Mutation.newBuilder().setPutCluster(cluster).build()));
             return new DecisionResult<>(mutations, Optional.empty(), true);
         };
@@ -150,33 +150,33 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     @Override
     public void getReadIndex(GetReadIndexRequest request, StreamObserver<GetReadIndexResponse> out) {
-        UnaryHandler.answer(out, () -> GetReadIndexResponse.newBuilder()
+        UnaryHandler.respond(out, () -> GetReadIndexResponse.newBuilder()
                 .setIndex(readIndex.confirm(LeaderForwarding.timeLeft()))
                 .build());
     }
 
     @Override
     public void getTerm(GetTermRequest request, StreamObserver<GetTermResponse> out) {
-        UnaryHandler.answer(out, () -> GetTermResponse.newBuilder()
+        UnaryHandler.respond(out, () -> GetTermResponse.newBuilder()
                 .setTerm(membership.term())
                 .setRaftPeerId(membership.peerId())
-                .setFeatureLevel(FeatureLevel.OWN)
+                .setFeatureLevel(FeatureLevel.CURRENT)
                 .build());
     }
 
     @Override
     public void report(ReportRequest request, StreamObserver<ReportResponse> out) {
-        UnaryHandler.answer(out, () -> {
+        UnaryHandler.respond(out, () -> {
             requireSelf(request.getManagerId());
-            routes.note(request);
+            routeAcks.record(request);
             return decisions.commit(new AgentReport(request), LeaderForwarding.timeLeft());
         });
     }
 
     @Override
     public void askAgent(AskAgentRequest request, StreamObserver<AskAgentResponse> out) {
-        UnaryHandler.answer(out, () -> AskAgentResponse.newBuilder()
-                .setAnswer(agents.ask(request.getNodeId(), request.getQuestion(), LeaderForwarding.timeLeft()))
+        UnaryHandler.respond(out, () -> AskAgentResponse.newBuilder()
+                .setAnswer(agents.query(request.getNodeId(), request.getQuestion(), LeaderForwarding.timeLeft()))
                 .build());
     }
 
@@ -189,19 +189,19 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     private static void requireSelf(String nodeId) throws RejectedException {
         RequestChecks.require(Caller.current().isNode(nodeId),
-                "a manager speaks for itself only, not for " + SpecValidation.quoted(nodeId));
+                "a manager speaks for itself only, not for " + SpecValidation.quote(nodeId));
     }
 
-    private void requireOurs(String wanted, String verb) throws RejectedException {
+    private void requireSameCluster(String requestedClusterId, String verb) throws RejectedException {
         String clusterId = cluster().getId();
-        if (!wanted.equals(clusterId)) {
+        if (!requestedClusterId.equals(clusterId)) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager wants to " + verb + " cluster "
-                    + SpecValidation.quoted(wanted) + ", this is cluster " + clusterId);
+                    + SpecValidation.quote(requestedClusterId) + ", this is cluster " + clusterId);
         }
     }
 
-    private void check(AdmitManagerRequest request) throws RejectedException {
-        requireOurs(request.getClusterId(), "join");
+    private void validate(AdmitManagerRequest request) throws RejectedException {
+        requireSameCluster(request.getClusterId(), "join");
         ManagerRole role = request.getRole();
         RequestChecks.require(!request.getNodeId().isEmpty() && !role.getRaftPeerId().isEmpty()
                 && !role.getRaftAddress().isEmpty() && !role.getGrpcAddress().isEmpty(),
@@ -209,7 +209,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         requireSelf(request.getNodeId());
         // A voter is already stopped by its log, and released versions hang if this rejection stops them as well. A
         // voter therefore gets an error that it retries until its log stops it.
-        requireUpToDate(state.current(), request, membership.votes(role.getRaftPeerId())
+        requireUpToDate(state.current(), request, membership.isVoter(role.getRaftPeerId())
                 ? RejectedException.Kind.FAILED_PRECONDITION
                 : RejectedException.Kind.INVALID);
         RequestChecks.require(
@@ -217,19 +217,19 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                 "node " + request.getNodeId() + " is a worker: promote it with 'mure node promote "
                         + request.getNodeId()
                         + "', or join with a manager's join token");
-        int newest = cluster().getEncryption().getDataKeyId();
-        if (request.getDataKeyId() < newest && !membership.votes(role.getRaftPeerId())) {
+        int newestKeyId = cluster().getEncryption().getDataKeyId();
+        if (request.getDataKeyId() < newestKeyId && !membership.isVoter(role.getRaftPeerId())) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager has the data keys up to "
-                    + request.getDataKeyId() + ", the cluster is at " + newest + ": it has to get them first");
+                    + request.getDataKeyId() + ", the cluster is at " + newestKeyId + ": it has to get them first");
         }
     }
 
     /** Rejects a manager that could not read the log, because as a voter it would be missing from every vote. */
     public static void requireUpToDate(ClusterState state, AdmitManagerRequest request, RejectedException.Kind kind)
             throws RejectedException {
-        int known = FeatureLevel.of(request.getRole().getFeatureLevel());
-        if (known < state.featureLevel()) {
-            throw new RejectedException(kind, "manager " + request.getNodeName() + " has feature level " + known
+        int managerLevel = FeatureLevel.of(request.getRole().getFeatureLevel());
+        if (managerLevel < state.featureLevel()) {
+            throw new RejectedException(kind, "manager " + request.getNodeName() + " has feature level " + managerLevel
                     + ", the cluster uses level " + state.featureLevel()
                     + ": install the version that the other managers run");
         }

@@ -29,15 +29,15 @@ import java.util.concurrent.TimeoutException;
  */
 public final class AgentStreams {
 
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
     private final String selfId;
     private final AppliedState state;
     private final AgentQueries agents;
     private final IdSource ids;
-    private final Map<String, Expected> expected = new ConcurrentHashMap<>();
+    private final Map<String, PendingStream> pendingStreams = new ConcurrentHashMap<>();
 
-    private record Expected(String nodeId, CompletableFuture<BlockingCall<AgentStreamMessage, TaskInput>> call) {}
+    private record PendingStream(String nodeId, CompletableFuture<BlockingCall<AgentStreamMessage, TaskInput>> call) {}
 
     /**
      * @param selfId this manager's node id
@@ -56,19 +56,19 @@ public final class AgentStreams {
      * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED if the task's agent is unreachable, FAILED_PRECONDITION
      *     if the agent rejects the request
      */
-    BlockingCall<AgentStreamMessage, TaskInput> open(Task task, OpenStream.Builder wanted)
+    BlockingCall<AgentStreamMessage, TaskInput> open(Task task, OpenStream.Builder request)
             throws StatusException, InterruptedException {
         String id = ids.next();
-        Expected call = new Expected(task.getNodeId(), new CompletableFuture<>());
-        expected.put(id, call);
+        PendingStream call = new PendingStream(task.getNodeId(), new CompletableFuture<>());
+        pendingStreams.put(id, call);
         try {
-            AgentAnswer answer = agents.ask(task.getNodeId(), AgentQuestion.newBuilder()
-                    .setOpenStream(wanted.setStreamId(id).setTaskId(task.getId()).setManagerAddress(ownAddress()))
-                    .build(), ANSWER_WITHIN);
-            if (!answer.getError().isEmpty()) {
-                throw Status.FAILED_PRECONDITION.withDescription(answer.getError()).asException();
+            AgentAnswer response = agents.query(task.getNodeId(), AgentQuestion.newBuilder()
+                    .setOpenStream(request.setStreamId(id).setTaskId(task.getId()).setManagerAddress(ownAddress()))
+                    .build(), RESPONSE_TIMEOUT);
+            if (!response.getError().isEmpty()) {
+                throw Status.FAILED_PRECONDITION.withDescription(response.getError()).asException();
             }
-            return call.call.get(ANSWER_WITHIN.toNanos(), TimeUnit.NANOSECONDS);
+            return call.call.get(RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             throw Status.UNAVAILABLE
                     .withDescription("node " + task.getNodeId() + " does not reach this manager at " + ownAddress())
@@ -77,7 +77,7 @@ public final class AgentStreams {
         } catch (ExecutionException e) {
             throw Status.fromThrowable(e).asException();
         } finally {
-            expected.remove(id);
+            pendingStreams.remove(id);
             // Makes {@code accept} fail a stream that arrives too late.
             call.call.cancel(false);
         }
@@ -88,14 +88,14 @@ public final class AgentStreams {
     }
 
     /** Accepts an agent's call. Its first message identifies the stream, which only the requested node may serve. */
-    public StreamObserver<AgentStreamMessage> arrived(StreamObserver<TaskInput> out) {
-        BlockingCall<AgentStreamMessage, TaskInput> call = BlockingCall.over(out);
+    public StreamObserver<AgentStreamMessage> accept(StreamObserver<TaskInput> out) {
+        BlockingCall<AgentStreamMessage, TaskInput> call = BlockingCall.bidirectional(out);
         Caller caller = Caller.current();
         StreamThread.start("agent-stream", () -> {
             try {
-                String id = call.read(ANSWER_WITHIN).map(AgentStreamMessage::getStreamId).orElse("");
-                Expected waiting = expected.get(id);
-                if (waiting == null || !caller.isNode(waiting.nodeId) || !waiting.call.complete(call)) {
+                String id = call.read(RESPONSE_TIMEOUT).map(AgentStreamMessage::getStreamId).orElse("");
+                PendingStream pending = pendingStreams.get(id);
+                if (pending == null || !caller.isNode(pending.nodeId) || !pending.call.complete(call)) {
                     call.fail(Status.NOT_FOUND.withDescription("nobody waits for this stream").asException());
                 }
             } catch (StatusException e) {

@@ -24,7 +24,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     private final ServerCallStreamObserver<O> out;
     /** An empty element marks the end of the input. */
     private final BlockingQueue<Optional<I>> received = new LinkedBlockingQueue<>();
-    private final Semaphore wakes = new Semaphore(0);
+    private final Semaphore wakeups = new Semaphore(0);
     private volatile boolean ended;
 
     private BlockingCall(ServerCallStreamObserver<O> out) {
@@ -32,21 +32,21 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     }
 
     /** Wraps a bidirectional call. Must be called from the gRPC method that opens the call. */
-    public static <I, O> BlockingCall<I, O> over(StreamObserver<O> observer) {
-        BlockingCall<I, O> call = answering(observer);
+    public static <I, O> BlockingCall<I, O> bidirectional(StreamObserver<O> observer) {
+        BlockingCall<I, O> call = serverStreaming(observer);
         call.out.disableAutoRequest();
         call.out.request(1);
         return call;
     }
 
     /** Wraps a server-streaming call, whose only request has already arrived. */
-    public static <I, O> BlockingCall<I, O> answering(StreamObserver<O> observer) {
+    public static <I, O> BlockingCall<I, O> serverStreaming(StreamObserver<O> observer) {
         ServerCallStreamObserver<O> out = (ServerCallStreamObserver<O>) observer;
         BlockingCall<I, O> call = new BlockingCall<>(out);
         // Both handlers only signal, because gRPC's thread must not block.
-        out.setOnReadyHandler(call.wakes::release);
+        out.setOnReadyHandler(call.wakeups::release);
         out.setOnCancelHandler(() -> {
-            call.wakes.release();
+            call.wakeups.release();
             call.received.add(Optional.empty());
         });
         return call;
@@ -54,7 +54,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
 
     /** Returns the next message; empty when the peer has half-closed. */
     public Optional<I> read() throws StatusException, InterruptedException {
-        return taken(received.take());
+        return consume(received.take());
     }
 
     /** Like {@link #read()}, with a timeout. */
@@ -64,10 +64,10 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
             throw Status.DEADLINE_EXCEEDED.withDescription("nothing came within " + timeout.toMillis() + " ms")
                     .asException();
         }
-        return taken(next);
+        return consume(next);
     }
 
-    private Optional<I> taken(Optional<I> next) throws StatusException {
+    private Optional<I> consume(Optional<I> next) throws StatusException {
         if (out.isCancelled()) {
             throw cancelled();
         }
@@ -83,7 +83,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     public void write(O message) throws StatusException, InterruptedException {
         while (!out.isReady()) {
             requireOpen();
-            wakes.acquire();
+            wakeups.acquire();
         }
         synchronized (this) {
             requireOpen();
@@ -107,19 +107,19 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     }
 
     /** Fails the call, unless it has already ended. */
-    public void fail(Throwable why) {
-        end(() -> out.onError(why));
+    public void fail(Throwable cause) {
+        end(() -> out.onError(cause));
     }
 
     /** Also unblocks the threads that are reading or writing. */
-    private synchronized void end(Runnable last) {
+    private synchronized void end(Runnable closeAction) {
         if (!ended) {
             ended = true;
             if (!out.isCancelled()) {
-                last.run();
+                closeAction.run();
             }
             received.add(Optional.empty());
-            wakes.release();
+            wakeups.release();
         }
     }
 

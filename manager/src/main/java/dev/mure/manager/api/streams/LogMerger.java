@@ -24,19 +24,19 @@ import java.util.function.LongSupplier;
  */
 final class LogMerger {
 
-    private static final int MOST_LINES = 1_000;
+    private static final int MAX_LINES_PER_RESPONSE = 1_000;
 
     private static final class Source {
         private final Deque<LogLine> lines = new ArrayDeque<>();
         private Optional<LogPosition> caughtUp = Optional.empty();
-        private boolean behind = true;
-        private final long awaitedUntil;
+        private boolean catchingUp = true;
+        private final long waitDeadlineNanos;
 
-        Source(long awaitedUntil) {
-            this.awaitedUntil = awaitedUntil;
+        Source(long waitDeadlineNanos) {
+            this.waitDeadlineNanos = waitDeadlineNanos;
         }
 
-        boolean isTaken() {
+        boolean isDrained() {
             return lines.isEmpty() && caughtUp.isEmpty();
         }
     }
@@ -45,7 +45,7 @@ final class LogMerger {
     private final Deque<ReadLogsResponse> notices = new ArrayDeque<>();
     private final long timeout;
     private final LongSupplier nanoTime;
-    private boolean closed;
+    private boolean allAdded;
     private boolean stopped;
 
     /**
@@ -64,8 +64,8 @@ final class LogMerger {
     }
 
     /** Signals that no more tasks will be added. */
-    synchronized void close() {
-        closed = true;
+    synchronized void finishAdding() {
+        allAdded = true;
         notifyAll();
     }
 
@@ -81,33 +81,33 @@ final class LogMerger {
     }
 
     /** Queues a notice to emit between the log lines. */
-    synchronized void say(ReadLogsResponse notice) {
+    synchronized void addNotice(ReadLogsResponse notice) {
         notices.add(notice);
         notifyAll();
     }
 
     /** Supplies lines of a task, and blocks until they are consumed. */
-    synchronized void put(String taskId, LogLines part) throws InterruptedException {
+    synchronized void put(String taskId, LogLines chunk) throws InterruptedException {
         Source source = source(taskId);
-        source.lines.addAll(part.getLinesList());
-        if (part.hasCaughtUp()) {
-            source.caughtUp = Optional.of(part.getCaughtUp());
-            source.behind = false;
+        source.lines.addAll(chunk.getLinesList());
+        if (chunk.hasCaughtUp()) {
+            source.caughtUp = Optional.of(chunk.getCaughtUp());
+            source.catchingUp = false;
         }
         notifyAll();
-        while (!source.isTaken()) {
+        while (!source.isDrained()) {
             wait();
         }
     }
 
     /** Stops waiting for a task. Its later lines are emitted as they arrive. */
-    synchronized void passOver(String taskId) {
-        source(taskId).behind = false;
+    synchronized void stopWaitingFor(String taskId) {
+        source(taskId).catchingUp = false;
         notifyAll();
     }
 
     /** Removes a task whose log has ended and whose lines have all been consumed. */
-    synchronized void end(String taskId) {
+    synchronized void remove(String taskId) {
         sources.remove(taskId);
         notifyAll();
     }
@@ -124,12 +124,12 @@ final class LogMerger {
             if (!notices.isEmpty()) {
                 return Optional.of(notices.remove());
             }
-            Optional<Long> wait = awaited();
-            Optional<Map.Entry<String, Source>> next = wait.isPresent() ? Optional.empty() : next();
+            Optional<Long> wait = remainingWaitNanos();
+            Optional<Map.Entry<String, Source>> next = wait.isPresent() ? Optional.empty() : earliestSource();
             if (next.isPresent()) {
-                return Optional.of(taken(next.get().getKey(), next.get().getValue()));
+                return Optional.of(drain(next.get().getKey(), next.get().getValue()));
             }
-            if (wait.isEmpty() && closed && sources.isEmpty()) {
+            if (wait.isEmpty() && allAdded && sources.isEmpty()) {
                 return Optional.empty();
             }
             if (wait.isPresent()) {
@@ -145,49 +145,49 @@ final class LogMerger {
      * Returns the maximum time to wait for a task that is catching up and has no buffered line; empty if there is no
      * such task.
      */
-    private Optional<Long> awaited() {
+    private Optional<Long> remainingWaitNanos() {
         long now = nanoTime.getAsLong();
         return sources.values()
                 .stream()
-                .filter(source -> source.behind && source.isTaken() && source.awaitedUntil > now)
-                .map(source -> source.awaitedUntil - now)
+                .filter(source -> source.catchingUp && source.isDrained() && source.waitDeadlineNanos > now)
+                .map(source -> source.waitDeadlineNanos - now)
                 .max(Comparator.naturalOrder());
     }
 
-    private Optional<Map.Entry<String, Source>> next() {
+    private Optional<Map.Entry<String, Source>> earliestSource() {
         return sources.entrySet()
                 .stream()
-                .filter(entry -> !entry.getValue().isTaken())
-                .min((a, b) -> Timestamps.compare(head(a.getValue()), head(b.getValue())));
+                .filter(entry -> !entry.getValue().isDrained())
+                .min((a, b) -> Timestamps.compare(headTimestamp(a.getValue()), headTimestamp(b.getValue())));
     }
 
     /**
      * Returns the sort key. A source with only a caught-up marker sorts first, because the marker has no timestamp in
      * the order.
      */
-    private static Timestamp head(Source source) {
+    private static Timestamp headTimestamp(Source source) {
         return source.lines.isEmpty() ? Timestamps.MIN_VALUE : source.lines.getFirst().getAt();
     }
 
     /** Removes and returns the task's lines that precede the lines of all other tasks. */
-    private ReadLogsResponse taken(String taskId, Source source) {
+    private ReadLogsResponse drain(String taskId, Source source) {
         Optional<Timestamp> limit = sources.values()
                 .stream()
                 .filter(other -> other != source && !other.lines.isEmpty())
                 .map(other -> other.lines.getFirst().getAt())
                 .min(Timestamps.comparator());
-        LogLines.Builder taken = LogLines.newBuilder();
-        while (!source.lines.isEmpty() && taken.getLinesCount() < MOST_LINES && (taken.getLinesCount() == 0
+        LogLines.Builder batch = LogLines.newBuilder();
+        while (!source.lines.isEmpty() && batch.getLinesCount() < MAX_LINES_PER_RESPONSE && (batch.getLinesCount() == 0
                 || limit.isEmpty() || Timestamps.compare(source.lines.getFirst().getAt(), limit.get()) <= 0)) {
-            taken.addLines(source.lines.removeFirst());
+            batch.addLines(source.lines.removeFirst());
         }
         if (source.lines.isEmpty() && source.caughtUp.isPresent()) {
-            taken.setCaughtUp(source.caughtUp.get());
+            batch.setCaughtUp(source.caughtUp.get());
             source.caughtUp = Optional.empty();
         }
         notifyAll();
         return ReadLogsResponse.newBuilder()
-                .setLog(TaskLogLines.newBuilder().setTaskId(taskId).setLog(taken))
+                .setLog(TaskLogLines.newBuilder().setTaskId(taskId).setLog(batch))
                 .build();
     }
 }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class TaskCommands {
 
     private static final Logger log = LoggerFactory.getLogger(TaskCommands.class);
-    private static final Duration FIRST_REQUEST = Duration.ofSeconds(10);
+    private static final Duration FIRST_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
     private final AgentStreams agents;
     private final RunningTasks tasks;
@@ -48,7 +48,7 @@ public final class TaskCommands {
             if (!first.hasStart() || first.getStart().getCommand().getCommandCount() == 0) {
                 return Optional.empty();
             }
-            return Optional.of(new Wish(first.getStart().getTarget(),
+            return Optional.of(new StreamRequest(first.getStart().getTarget(),
                     // Log only the executable, because the arguments may contain a password.
                     "runs " + first.getStart().getCommand().getCommand(0),
                     OpenStream.newBuilder().setCommand(first.getStart().getCommand())));
@@ -58,7 +58,7 @@ public final class TaskCommands {
     /** Connects to a port. */
     public StreamObserver<ForwardRequest> forward(StreamObserver<TaskOutput> out) {
         return serve(out, "forward", ForwardRequest::getInput, first -> first.hasStart()
-                ? Optional.of(new Wish(first.getStart().getTarget(), "connects to port " + first.getStart().getPort(),
+                ? Optional.of(new StreamRequest(first.getStart().getTarget(), "connects to port " + first.getStart().getPort(),
                         OpenStream.newBuilder().setPort(first.getStart().getPort())))
                 : Optional.empty());
     }
@@ -68,24 +68,24 @@ public final class TaskCommands {
      *
      * @param description the action, for the log
      */
-    private record Wish(String target, String words, OpenStream.Builder stream) {}
+    private record StreamRequest(String target, String description, OpenStream.Builder stream) {}
 
     private <Q> StreamObserver<Q> serve(StreamObserver<TaskOutput> out, String name, Function<Q, TaskInput> input,
-            Function<Q, Optional<Wish>> wish) {
-        BlockingCall<Q, TaskOutput> client = BlockingCall.over(out);
+            Function<Q, Optional<StreamRequest>> parseStart) {
+        BlockingCall<Q, TaskOutput> client = BlockingCall.bidirectional(out);
         Caller caller = Caller.current();
         StreamThread.start(name, () -> {
             try {
-                Wish wanted = client.read(FIRST_REQUEST)
-                        .flatMap(wish)
+                StreamRequest request = client.read(FIRST_REQUEST_TIMEOUT)
+                        .flatMap(parseStart)
                         .orElseThrow(() -> Status.INVALID_ARGUMENT
                                 .withDescription("the first request has to say what is wanted")
                                 .asException());
-                Task task = tasks.find(wanted.target);
-                log.info("{} {} in task {} of {}", caller.words(), wanted.words, task.getId(), wanted.target);
-                relay(client, input, agents.open(task, wanted.stream));
+                Task task = tasks.find(request.target);
+                log.info("{} {} in task {} of {}", caller.describe(), request.description, task.getId(), request.target);
+                relay(client, input, agents.open(task, request.stream));
                 client.complete();
-                log.info("{} is done in task {}", caller.words(), task.getId());
+                log.info("{} is done in task {}", caller.describe(), task.getId());
             } catch (RejectedException e) {
                 client.fail(Statuses.of(e));
             } catch (StatusException e) {
@@ -99,7 +99,7 @@ public final class TaskCommands {
 
     private static <Q> void relay(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
             BlockingCall<AgentStreamMessage, TaskInput> agent) throws StatusException, InterruptedException {
-        Thread inputs = Thread.ofVirtual().name("task-input").start(() -> passInput(client, input, agent));
+        Thread inputThread = Thread.ofVirtual().name("task-input").start(() -> forwardInput(client, input, agent));
         try {
             for (Optional<AgentStreamMessage> next = agent.read(); next.isPresent(); next = agent.read()) {
                 TaskOutput output = next.get().getOutput();
@@ -116,11 +116,11 @@ public final class TaskCommands {
             agent.fail(e);
             throw e;
         } finally {
-            inputs.interrupt();
+            inputThread.interrupt();
         }
     }
 
-    private static <Q> void passInput(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
+    private static <Q> void forwardInput(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
             BlockingCall<AgentStreamMessage, TaskInput> agent) {
         try {
             for (Optional<Q> next = client.read(); next.isPresent(); next = client.read()) {

@@ -42,8 +42,8 @@ import java.util.function.Function;
  */
 public final class TaskLogs {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration FIRST_LINE_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
      * The tasks whose logs are requested.
@@ -63,7 +63,7 @@ public final class TaskLogs {
         private boolean mayGrow(ClusterState state) {
             return taskId.isPresent()
                     ? state.task(taskId.get())
-                            .filter(task -> !hasLog(task) && !TaskStates.ended(task.getStatus().getState()))
+                            .filter(task -> !hasLog(task) && !TaskStates.isTerminal(task.getStatus().getState()))
                             .isPresent()
                     : serviceIds.apply(state).stream().flatMap(id -> state.service(id).stream())
                             .anyMatch(service -> !service.getRemoved());
@@ -72,7 +72,7 @@ public final class TaskLogs {
 
     private final AppliedState state;
     private final AgentStreams agents;
-    private final Semaphore places = new Semaphore(Limits.LOG_READERS);
+    private final Semaphore readerPermits = new Semaphore(Limits.LOG_READERS);
 
     public TaskLogs(AppliedState state, AgentStreams agents) {
         this.state = state;
@@ -86,8 +86,8 @@ public final class TaskLogs {
      */
     public void read(Selection selection, LogRange range, Map<String, LogPosition> received,
             StreamObserver<ReadLogsResponse> out) {
-        BlockingCall<Void, ReadLogsResponse> client = BlockingCall.answering(out);
-        if (!places.tryAcquire()) {
+        BlockingCall<Void, ReadLogsResponse> client = BlockingCall.serverStreaming(out);
+        if (!readerPermits.tryAcquire()) {
             client.fail(Status.RESOURCE_EXHAUSTED
                     .withDescription("this manager has " + Limits.LOG_READERS + " readers of logs: ask another one")
                     .asException());
@@ -97,7 +97,7 @@ public final class TaskLogs {
             try {
                 new Reader(selection, range, received).send(client);
             } finally {
-                places.release();
+                readerPermits.release();
             }
         });
     }
@@ -108,9 +108,9 @@ public final class TaskLogs {
         private final Selection selection;
         private final LogRange range;
         private final Map<String, LogPosition> received;
-        private final LogMerger merge = new LogMerger(TIMEOUT, System::nanoTime);
-        private final Set<String> known = new HashSet<>();
-        private final Set<String> told = new HashSet<>();
+        private final LogMerger merger = new LogMerger(FIRST_LINE_TIMEOUT, System::nanoTime);
+        private final Set<String> addedTaskIds = new HashSet<>();
+        private final Set<String> reportedProblems = new HashSet<>();
 
         Reader(Selection selection, LogRange range, Map<String, LogPosition> received) {
             this.selection = selection;
@@ -122,9 +122,9 @@ public final class TaskLogs {
             try (ExecutorService threads =
                     Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("log-source-", 0).factory())) {
                 try {
-                    threads.execute(() -> look(threads));
-                    threads.execute(() -> stopWith(client));
-                    for (Optional<ReadLogsResponse> next = merge.take(); next.isPresent(); next = merge.take()) {
+                    threads.execute(() -> discoverTasks(threads));
+                    threads.execute(() -> stopOnDisconnect(client));
+                    for (Optional<ReadLogsResponse> next = merger.take(); next.isPresent(); next = merger.take()) {
                         client.write(next.get());
                     }
                     client.complete();
@@ -142,7 +142,7 @@ public final class TaskLogs {
          * Stops the merge when the client disconnects. A log may be silent for days, so no failed write would reveal
          * the disconnect.
          */
-        private void stopWith(BlockingCall<Void, ReadLogsResponse> client) {
+        private void stopOnDisconnect(BlockingCall<Void, ReadLogsResponse> client) {
             try {
                 Optional<Void> _ = client.read();
             } catch (StatusException e) {
@@ -150,31 +150,31 @@ public final class TaskLogs {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            merge.stop();
+            merger.stop();
         }
 
         /** Adds the existing tasks and, if the client follows the log, new tasks as they appear. */
-        private void look(ExecutorService threads) {
-            try (AppliedState.Changes changes = state.subscribe("logs",
+        private void discoverTasks(ExecutorService threads) {
+            try (AppliedState.ChangeSubscription changes = state.subscribe("logs",
                     delta -> delta.restored()
                             || !Collections.disjoint(delta.services(), selection.serviceIds.apply(state.current())))) {
                 while (true) {
-                    ClusterState now = state.current();
-                    known.removeIf(id -> now.task(id).isEmpty());
-                    for (Task task : selection.tasks(now)) {
-                        if (!hasLog(task) || known.contains(task.getId())) {
+                    ClusterState snapshot = state.current();
+                    addedTaskIds.removeIf(id -> snapshot.task(id).isEmpty());
+                    for (Task task : selection.tasks(snapshot)) {
+                        if (!hasLog(task) || addedTaskIds.contains(task.getId())) {
                             continue;
                         }
-                        if (merge.size() >= Limits.LOG_TASKS) {
-                            say("only " + Limits.LOG_TASKS + " tasks can be read at a time: name one to read another");
+                        if (merger.size() >= Limits.LOG_TASKS) {
+                            reportProblem("only " + Limits.LOG_TASKS + " tasks can be read at a time: name one to read another");
                         } else {
-                            known.add(task.getId());
-                            merge.add(task.getId(), ReadLogsResponse.newBuilder().setSource(source(now, task)).build());
-                            threads.execute(() -> bring(task));
+                            addedTaskIds.add(task.getId());
+                            merger.add(task.getId(), ReadLogsResponse.newBuilder().setSource(source(snapshot, task)).build());
+                            threads.execute(() -> streamLog(task));
                         }
                     }
-                    if (!range.getFollow() || !selection.mayGrow(now)) {
-                        merge.close();
+                    if (!range.getFollow() || !selection.mayGrow(snapshot)) {
+                        merger.finishAdding();
                         return;
                     }
                     var _ = changes.next();
@@ -184,30 +184,30 @@ public final class TaskLogs {
             }
         }
 
-        private void bring(Task task) {
+        private void streamLog(Task task) {
             Optional<LogPosition> position = Optional.ofNullable(received.get(task.getId()));
             try {
                 while (true) {
                     try {
-                        bring(task, position);
+                        streamLog(task, position);
                         break;
-                    } catch (Broken e) {
+                    } catch (StreamBrokenException e) {
                         position = e.position;
-                        say(task, e.why, e.forGood);
-                        merge.passOver(task.getId());
-                        if (e.forGood || !range.getFollow() || state.current().task(task.getId()).isEmpty()) {
+                        reportProblem(task, e.reason, e.permanent);
+                        merger.stopWaitingFor(task.getId());
+                        if (e.permanent || !range.getFollow() || state.current().task(task.getId()).isEmpty()) {
                             break;
                         }
-                        Thread.sleep(PAUSE);
+                        Thread.sleep(RETRY_DELAY);
                     }
                 }
-                merge.end(task.getId());
+                merger.remove(task.getId());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
 
-        private void bring(Task task, Optional<LogPosition> from) throws Broken, InterruptedException {
+        private void streamLog(Task task, Optional<LogPosition> from) throws StreamBrokenException, InterruptedException {
             Optional<LogPosition> position = from;
             LogPart.Builder part = LogPart.newBuilder().setRange(range);
             from.ifPresent(part::setAfter);
@@ -218,58 +218,58 @@ public final class TaskLogs {
                     for (Optional<AgentStreamMessage> next = stream.read(); next.isPresent(); next = stream.read()) {
                         TaskOutput output = next.get().getOutput();
                         if (output.hasTrouble()) {
-                            throw new Broken(output.getTrouble(), true, position);
+                            throw new StreamBrokenException(output.getTrouble(), true, position);
                         }
-                        merge.put(task.getId(), output.getLog());
-                        position = behind(output.getLog()).or(() -> from);
+                        merger.put(task.getId(), output.getLog());
+                        position = lastPosition(output.getLog()).or(() -> from);
                     }
                 } finally {
                     stream.complete();
                 }
             } catch (StatusException e) {
-                throw new Broken(Optional.ofNullable(e.getStatus().getDescription()).orElse("no answer"),
+                throw new StreamBrokenException(Optional.ofNullable(e.getStatus().getDescription()).orElse("no answer"),
                         e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION, position);
             }
         }
 
         /** Reports a problem once per unreachable node, and once per task whose log cannot be read. */
-        private void say(Task task, String why, boolean aboutTask) {
-            ClusterState now = state.current();
-            String node = now.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
-            String what = aboutTask
-                    ? name(now, task) + "@" + node + ": " + why
+        private void reportProblem(Task task, String reason, boolean taskSpecific) {
+            ClusterState snapshot = state.current();
+            String node = snapshot.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
+            String message = taskSpecific
+                    ? taskName(snapshot, task) + "@" + node + ": " + reason
                     : "node " + node + " can't be reached: what its tasks write is missing";
-            say(what);
+            reportProblem(message);
         }
 
-        private void say(String trouble) {
-            synchronized (told) {
-                if (!told.add(trouble)) {
+        private void reportProblem(String problem) {
+            synchronized (reportedProblems) {
+                if (!reportedProblems.add(problem)) {
                     return;
                 }
             }
-            merge.say(ReadLogsResponse.newBuilder().setTrouble(trouble).build());
+            merger.addNotice(ReadLogsResponse.newBuilder().setTrouble(problem).build());
         }
     }
 
     /** Thrown when a stream ends before the log does. */
-    private static final class Broken extends Exception {
+    private static final class StreamBrokenException extends Exception {
 
         private static final long serialVersionUID = 1L;
 
-        private final String why;
-        private final boolean forGood;
+        private final String reason;
+        private final boolean permanent;
         private final transient Optional<LogPosition> position;
 
-        Broken(String why, boolean forGood, Optional<LogPosition> position) {
-            super(why);
-            this.why = why;
-            this.forGood = forGood;
+        StreamBrokenException(String reason, boolean permanent, Optional<LogPosition> position) {
+            super(reason);
+            this.reason = reason;
+            this.permanent = permanent;
             this.position = position;
         }
     }
 
-    private static Optional<LogPosition> behind(LogLines part) {
+    private static Optional<LogPosition> lastPosition(LogLines part) {
         if (part.hasCaughtUp()) {
             return Optional.of(part.getCaughtUp());
         }
@@ -303,7 +303,7 @@ public final class TaskLogs {
         return source.build();
     }
 
-    private static String name(ClusterState state, Task task) {
+    private static String taskName(ClusterState state, Task task) {
         return state.service(task.getServiceId()).map(Service::getName).orElse("") + "." + task.getSlot() + "."
                 + task.getId().substring(0, Math.min(12, task.getId().length()));
     }

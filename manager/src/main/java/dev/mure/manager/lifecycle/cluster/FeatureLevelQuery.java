@@ -20,31 +20,31 @@ import java.util.function.Supplier;
  */
 public record FeatureLevelQuery(String self, Supplier<Set<Voter>> voters, StateFeed feed, GrpcTermProbe peers)
         implements
-            ManagerLevel.Survey {
+            ManagerLevel.Query {
 
     /** A manager that is down is detected immediately; one that has just started on a busy host needs seconds. */
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(8);
-    private static final Executor EACH_ON_ITS_OWN = task -> Thread.ofVirtual().name("manager-survey").start(task);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(8);
+    private static final Executor THREAD_PER_TASK = task -> Thread.ofVirtual().name("manager-survey").start(task);
 
     @Override
-    public List<ManagerLevel> ask() {
-        List<CompletableFuture<ManagerLevel>> answers = new ArrayList<>();
+    public List<ManagerLevel> queryAll() {
+        List<CompletableFuture<ManagerLevel>> responses = new ArrayList<>();
         for (Voter voter : voters.get()) {
             if (!voter.peerId().equals(self)) {
-                answers.add(CompletableFuture.supplyAsync(() -> ask(voter), EACH_ON_ITS_OWN));
+                responses.add(CompletableFuture.supplyAsync(() -> queryVoter(voter), THREAD_PER_TASK));
             }
         }
-        return answers.stream()
+        return responses.stream()
                 .map(CompletableFuture::join)
                 .sorted(Comparator.comparing(ManagerLevel::manager))
                 .toList();
     }
 
-    private ManagerLevel ask(Voter voter) {
+    private ManagerLevel queryVoter(Voter voter) {
         try {
-            return ManagerLevel.of(name(voter), peers.ask(voter.peerId(), ANSWER_WITHIN).getFeatureLevel());
+            return ManagerLevel.of(name(voter), peers.query(voter.peerId(), RESPONSE_TIMEOUT).getFeatureLevel());
         } catch (IOException e) {
-            return ManagerLevel.silent(name(voter));
+            return ManagerLevel.unreachable(name(voter));
         }
     }
 

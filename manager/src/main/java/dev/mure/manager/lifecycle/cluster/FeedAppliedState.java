@@ -34,11 +34,11 @@ public record FeedAppliedState(StateFeed feed) implements AppliedState {
     }
 
     @Override
-    public Changes subscribe(String name, Predicate<StateDelta> concern) {
-        return new Subscribed(feed.subscribe(name, concern));
+    public ChangeSubscription subscribe(String name, Predicate<StateDelta> filter) {
+        return new SubscriptionAdapter(feed.subscribe(name, filter));
     }
 
-    private record Subscribed(Subscription subscription) implements Changes {
+    private record SubscriptionAdapter(Subscription subscription) implements ChangeSubscription {
 
         @Override
         public Optional<Change> next() throws InterruptedException {

@@ -17,7 +17,7 @@ public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements
 
     @Override
     public long termOf(String peerId, Duration timeout) throws IOException {
-        return ask(peerId, timeout).getTerm();
+        return query(peerId, timeout).getTerm();
     }
 
     /**
@@ -25,7 +25,7 @@ public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements
      *
      * @throws IOException if there is no response in time
      */
-    GetTermResponse ask(String peerId, Duration timeout) throws IOException {
+    GetTermResponse query(String peerId, Duration timeout) throws IOException {
         String address = feed.current()
                 .nodes()
                 .stream()
@@ -35,14 +35,14 @@ public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements
                 .map(role -> role.getGrpcAddress())
                 .orElseThrow(() -> new IOException("no address of " + peerId + " is known"));
         try {
-            GetTermResponse answer = PeerGrpc.newBlockingStub(channels.to(address))
+            GetTermResponse response = PeerGrpc.newBlockingStub(channels.to(address))
                     .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
                     .getTerm(GetTermRequest.getDefaultInstance());
             // Otherwise a manager that rejoined under a new peer id would also count as its former self.
-            if (!answer.getRaftPeerId().isEmpty() && !answer.getRaftPeerId().equals(peerId)) {
-                throw new IOException(address + " is " + answer.getRaftPeerId() + ", not " + peerId);
+            if (!response.getRaftPeerId().isEmpty() && !response.getRaftPeerId().equals(peerId)) {
+                throw new IOException(address + " is " + response.getRaftPeerId() + ", not " + peerId);
             }
-            return answer;
+            return response;
         } catch (StatusRuntimeException e) {
             throw new IOException(address + " did not tell its term: " + e.getStatus(), e);
         }

@@ -25,8 +25,8 @@ public final class KnownPeers {
     }
 
     /** True if the certificate's node was removed or demoted. */
-    public boolean removed(X509Certificate certificate) {
-        return state().filter(state -> state.nodeRemoved(nodeId(certificate)) || state.keyRevoked(key(certificate)))
+    public boolean isRemoved(X509Certificate certificate) {
+        return state().filter(state -> state.isNodeRemoved(nodeId(certificate)) || state.isKeyRevoked(keyDigest(certificate)))
                 .isPresent();
     }
 
@@ -34,11 +34,11 @@ public final class KnownPeers {
      * True if the certificate's node is a manager and this is its current key. False for an earlier key, and for a node
      * that is missing from the state.
      */
-    public boolean manages(X509Certificate certificate) {
-        return !removed(certificate) && state().flatMap(state -> state.node(nodeId(certificate)))
+    public boolean isManager(X509Certificate certificate) {
+        return !isRemoved(certificate) && state().flatMap(state -> state.node(nodeId(certificate)))
                 .map(node -> node.getEnrolment())
                 .filter(enrolment -> enrolment.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER
-                        && enrolment.getKeyDigest().equals(key(certificate)))
+                        && enrolment.getKeyDigest().equals(keyDigest(certificate)))
                 .isPresent();
     }
 
@@ -46,7 +46,7 @@ public final class KnownPeers {
         return Optional.ofNullable(feed.get()).map(StateFeed::current);
     }
 
-    private static ByteString key(X509Certificate certificate) {
+    private static ByteString keyDigest(X509Certificate certificate) {
         return ByteString.copyFrom(Certificates.keyDigest(certificate));
     }
 

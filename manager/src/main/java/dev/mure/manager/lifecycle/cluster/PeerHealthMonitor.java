@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerHealthMonitor implements Quorum, AutoCloseable {
 
-    private static final Duration PERIOD = Duration.ofMillis(500);
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
     /** Shorter, because a client may be waiting for the reason why there is no leader. */
-    private static final Duration PERIOD_WITHOUT_LEADER = Duration.ofMillis(100);
-    private static final Duration ANSWER_WITHIN = Duration.ofMillis(600);
+    private static final Duration LEADERLESS_PROBE_INTERVAL = Duration.ofMillis(100);
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(600);
     /** A joining manager becomes a voter shortly before its servers start listening. */
-    private static final Duration OPENS_WITHIN = Duration.ofSeconds(5);
+    private static final Duration JOIN_GRACE = Duration.ofSeconds(5);
 
     /**
      * The reachability of a manager.
@@ -41,18 +41,18 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
      * @param since the time of its last response, from which it counts as unreachable once a probe fails; for a joining
      *     manager, the deadline for its first response
      */
-    private record Contact(boolean answers, Instant since) {}
+    private record PeerStatus(boolean reachable, Instant since) {}
 
     private final String self;
     private final Supplier<Set<Voter>> voters;
     private final Supplier<Optional<String>> leader;
     private final StateFeed feed;
     private final TermProbe probe;
-    private final Map<String, Contact> contacts = new ConcurrentHashMap<>();
-    private final Set<String> asked = ConcurrentHashMap.newKeySet();
+    private final Map<String, PeerStatus> statuses = new ConcurrentHashMap<>();
+    private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
     private final Thread thread = Thread.ofVirtual().name("manager-pulse").unstarted(this::run);
-    private final Consumer<Boolean> led;
-    private volatile @Nullable Instant leaderless;
+    private final Consumer<Boolean> onLeaderKnown;
+    private volatile @Nullable Instant leaderLostAt;
 
     /**
      * Creates a monitor; {@link #start} starts it.
@@ -63,13 +63,13 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
      * @param onLeaderKnown called in every round with true if a leader is known
      */
     public PeerHealthMonitor(String self, Supplier<Set<Voter>> voters, Supplier<Optional<String>> leader, StateFeed feed,
-            TermProbe probe, Consumer<Boolean> led) {
+            TermProbe probe, Consumer<Boolean> onLeaderKnown) {
         this.self = self;
         this.voters = voters;
         this.leader = leader;
         this.feed = feed;
         this.probe = probe;
-        this.led = led;
+        this.onLeaderKnown = onLeaderKnown;
     }
 
     public void start() {
@@ -77,92 +77,92 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
     }
 
     private void run() {
-        Duration timeout = Duration.ZERO;
+        Duration grace = Duration.ZERO;
         try {
             while (true) {
-                boolean known = leaderlessSince().isEmpty();
-                led.accept(known);
+                boolean leaderKnown = leaderlessSince().isEmpty();
+                onLeaderKnown.accept(leaderKnown);
                 Set<String> peers = voters.get().stream().map(Voter::peerId).collect(Collectors.toSet());
-                contacts.keySet().retainAll(peers); // Every join creates a new id.
-                Contact expected = new Contact(true, Instant.now().plus(timeout));
-                peers.forEach(peer -> contacts.putIfAbsent(peer, expected));
-                timeout = OPENS_WITHIN;
-                peers.forEach(this::ask);
-                Thread.sleep(known ? PERIOD : PERIOD_WITHOUT_LEADER);
+                statuses.keySet().retainAll(peers); // Every join creates a new id.
+                PeerStatus initial = new PeerStatus(true, Instant.now().plus(grace));
+                peers.forEach(peer -> statuses.putIfAbsent(peer, initial));
+                grace = JOIN_GRACE;
+                peers.forEach(this::startProbe);
+                Thread.sleep(leaderKnown ? PROBE_INTERVAL : LEADERLESS_PROBE_INTERVAL);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void ask(String peerId) {
-        if (!peerId.equals(self) && asked.add(peerId)) {
+    private void startProbe(String peerId) {
+        if (!peerId.equals(self) && probesInFlight.add(peerId)) {
             Thread.ofVirtual().name("pulse-of-" + peerId).start(() -> {
                 try {
-                    long _ = probe.termOf(peerId, ANSWER_WITHIN);
-                    contacts.put(peerId, new Contact(true, Instant.now()));
+                    long _ = probe.termOf(peerId, PROBE_TIMEOUT);
+                    statuses.put(peerId, new PeerStatus(true, Instant.now()));
                 } catch (IOException | RuntimeException e) {
-                    contacts.computeIfPresent(peerId, (id, before) -> silent(before));
+                    statuses.computeIfPresent(peerId, (id, previous) -> markUnreachable(previous));
                 } finally {
-                    asked.remove(peerId);
+                    probesInFlight.remove(peerId);
                 }
             });
         }
     }
 
-    private static Contact silent(Contact before) {
-        return before.since.isAfter(Instant.now()) ? before : new Contact(false, before.since);
+    private static PeerStatus markUnreachable(PeerStatus previous) {
+        return previous.since.isAfter(Instant.now()) ? previous : new PeerStatus(false, previous.since);
     }
 
     @Override
-    public Optional<String> lost() {
+    public Optional<String> lossReason() {
         if (leader.get().isPresent()) {
             return Optional.empty();
         }
-        Set<Voter> all = voters.get();
-        var missing = all.stream()
-                .flatMap(voter -> silentPeer(voter.peerId()).map(since -> named(voter, since)).stream())
+        Set<Voter> allVoters = voters.get();
+        var missing = allVoters.stream()
+                .flatMap(voter -> peerUnreachableSince(voter.peerId()).map(since -> describe(voter, since)).stream())
                 .toList();
         return missing.isEmpty()
                 ? Optional.empty()
-                : QuorumLoss.of(all.size(), missing, Instant.now(), ZoneId.systemDefault());
+                : QuorumLoss.of(allVoters.size(), missing, Instant.now(), ZoneId.systemDefault());
     }
 
-    private QuorumLoss.Silent named(Voter voter, Instant since) {
+    private QuorumLoss.UnreachableManager describe(Voter voter, Instant since) {
         Optional<Node> node = feed.current()
                 .nodes()
                 .stream()
                 .filter(listed -> listed.getManager().getRaftPeerId().equals(voter.peerId()))
                 .findAny();
-        return new QuorumLoss.Silent(node.map(Node::getName).orElse(voter.peerId()),
+        return new QuorumLoss.UnreachableManager(node.map(Node::getName).orElse(voter.peerId()),
                 node.map(listed -> listed.getManager().getGrpcAddress()).orElse(voter.address()), since);
     }
 
     @Override
     public Optional<Instant> leaderlessSince() {
         if (leader.get().isPresent()) {
-            leaderless = null;
+            leaderLostAt = null;
             return Optional.empty();
         }
-        Instant since = leaderless;
+        Instant since = leaderLostAt;
         if (since == null) {
             since = Instant.now();
-            leaderless = since;
+            leaderLostAt = since;
         }
         return Optional.of(since);
     }
 
     @Override
-    public Optional<Instant> silentSince(String nodeId) {
+    public Optional<Instant> unreachableSince(String nodeId) {
         return feed.current().node(nodeId).filter(Node::hasManager).flatMap(
-                node -> silentPeer(node.getManager().getRaftPeerId()));
+                node -> peerUnreachableSince(node.getManager().getRaftPeerId()));
     }
 
     /** A manager is not reported as unreachable before its first response is overdue. */
-    private Optional<Instant> silentPeer(String peerId) {
-        return Optional.ofNullable(contacts.get(peerId))
-                .filter(contact -> !contact.answers)
-                .map(Contact::since);
+    private Optional<Instant> peerUnreachableSince(String peerId) {
+        return Optional.ofNullable(statuses.get(peerId))
+                .filter(status -> !status.reachable)
+                .map(PeerStatus::since);
     }
 
     @Override

@@ -17,12 +17,12 @@ final class QuorumLoss {
      * @param address HOST:PORT
      * @param since the wall-clock time of its last response, or of the first probe
      */
-    record Silent(String name, String address, Instant since) {}
+    record UnreachableManager(String name, String address, Instant since) {}
 
-    private static final DateTimeFormatter TODAY = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
-    private static final DateTimeFormatter EARLIER = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
+    private static final DateTimeFormatter TIME_FORMAT = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
+    private static final DateTimeFormatter DATE_TIME_FORMAT = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
-    private static final String WHAT_TO_DO =
+    private static final String ADVICE =
             "more than half must be online: start them again, or, only if they are gone for good,"
                     + " make a new cluster of one that is left with 'mure manager recover'";
 
@@ -35,23 +35,23 @@ final class QuorumLoss {
      * @param unreachable the voters that do not respond
      * @param zone the time zone of the message; the date is shown only if it differs from that of {@code now}
      */
-    static Optional<String> of(int voters, Collection<Silent> silent, Instant now, ZoneId zone) {
-        if (voters - silent.size() > voters / 2) {
+    static Optional<String> of(int voters, Collection<UnreachableManager> unreachable, Instant now, ZoneId zone) {
+        if (voters - unreachable.size() > voters / 2) {
             return Optional.empty();
         }
-        String names = silent.stream().map(one -> named(one, now, zone)).sorted().collect(Collectors.joining(", "));
-        return Optional.of(silent.size() + " of " + voters + (silent.size() == 1 ? " managers is" : " managers are")
-                + " unreachable: " + names + "; " + WHAT_TO_DO);
+        String names = unreachable.stream().map(manager -> format(manager, now, zone)).sorted().collect(Collectors.joining(", "));
+        return Optional.of(unreachable.size() + " of " + voters + (unreachable.size() == 1 ? " managers is" : " managers are")
+                + " unreachable: " + names + "; " + ADVICE);
     }
 
     /** Returns the number of managers that must be online. */
-    static int needed(int voters) {
+    static int quorumSize(int voters) {
         return voters / 2 + 1;
     }
 
-    private static String named(Silent silent, Instant now, ZoneId zone) {
-        boolean today = silent.since.atZone(zone).toLocalDate().equals(now.atZone(zone).toLocalDate());
-        return silent.name + " (" + silent.address + ") since "
-                + (today ? TODAY : EARLIER).format(silent.since.atZone(zone));
+    private static String format(UnreachableManager unreachable, Instant now, ZoneId zone) {
+        boolean today = unreachable.since.atZone(zone).toLocalDate().equals(now.atZone(zone).toLocalDate());
+        return unreachable.name + " (" + unreachable.address + ") since "
+                + (today ? TIME_FORMAT : DATE_TIME_FORMAT).format(unreachable.since.atZone(zone));
     }
 }

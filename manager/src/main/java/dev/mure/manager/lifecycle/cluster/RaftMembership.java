@@ -55,21 +55,21 @@ public final class RaftMembership implements Membership {
     @Override
     public void admit(AdmitManagerRequest request, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
+        Deadline deadline = Deadline.after(timeout);
         try {
             member.admit(request.getRole().getRaftPeerId(), request.getRole().getRaftAddress(), timeout);
         } catch (NotLeaderException e) {
-            throw new NotLeadingException(Statuses.line(e));
+            throw new NotLeadingException(Statuses.message(e));
         } catch (MembershipException e) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.message(e));
         } catch (TimeoutException e) {
-            throw new OutcomeUnknownException(Statuses.line(e));
+            throw new OutcomeUnknownException(Statuses.message(e));
         }
         try {
-            decisions.commit(list(request), deadline.left());
-        } catch (RejectedException refusal) {
-            release(request.getRole().getRaftPeerId(), timeout);
-            throw refusal;
+            decisions.commit(register(request), deadline.remaining());
+        } catch (RejectedException rejection) {
+            removeVoter(request.getRole().getRaftPeerId(), timeout);
+            throw rejection;
         }
     }
 
@@ -79,26 +79,26 @@ public final class RaftMembership implements Membership {
     }
 
     @Override
-    public boolean votes(String raftPeerId) {
+    public boolean isVoter(String raftPeerId) {
         return member.isVoter(raftPeerId);
     }
 
     @Override
-    public void release(String raftPeerId, Duration timeout)
+    public void removeVoter(String raftPeerId, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         try {
-            member.release(raftPeerId, timeout);
+            member.removeVoter(raftPeerId, timeout);
         } catch (NotLeaderException e) {
-            throw new NotLeadingException(Statuses.line(e));
+            throw new NotLeadingException(Statuses.message(e));
         } catch (MembershipException e) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.message(e));
         } catch (TimeoutException e) {
-            throw new OutcomeUnknownException(Statuses.line(e));
+            throw new OutcomeUnknownException(Statuses.message(e));
         }
     }
 
     /** Returns a decision that registers the node as a manager, unless it is already registered that way. */
-    static Decision<Boolean> list(AdmitManagerRequest request) {
+    static Decision<Boolean> register(AdmitManagerRequest request) {
         return (pending, now) -> {
             PeerService.requireUpToDate(pending, request, RejectedException.Kind.INVALID);
             if (pending.isWorker(request.getNodeId())) {
@@ -106,17 +106,17 @@ public final class RaftMembership implements Membership {
                         "node " + request.getNodeId() + " was made a worker meanwhile");
             }
             List<Mutation> mutations = new ArrayList<>();
-            Optional<Node> known = pending.node(request.getNodeId());
-            if (known.filter(node -> node.getName().equals(request.getNodeName())).isEmpty()) {
+            Optional<Node> existing = pending.node(request.getNodeId());
+            if (existing.filter(node -> node.getName().equals(request.getNodeName())).isEmpty()) {
                 mutations.add(Mutation.newBuilder()
                         .setPutNode(PutNode.newBuilder()
                                 .setId(request.getNodeId())
                                 .setName(request.getNodeName())
-                                .setAvailability(known.map(Node::getAvailability).orElse(Node.Availability.ACTIVE))
-                                .addAllLabels(known.map(Node::getLabelsList).orElse(List.of())))
+                                .setAvailability(existing.map(Node::getAvailability).orElse(Node.Availability.ACTIVE))
+                                .addAllLabels(existing.map(Node::getLabelsList).orElse(List.of())))
                         .build());
             }
-            if (!listed(pending, request)) {
+            if (!isRegistered(pending, request)) {
                 mutations.add(Mutation.newBuilder()
                         .setSetManagerRole(SetManagerRole.newBuilder()
                                 .setNodeId(request.getNodeId())
@@ -128,7 +128,7 @@ public final class RaftMembership implements Membership {
     }
 
     /** True if the state has the manager with the name and role in the request. */
-    public static boolean listed(ClusterState state, AdmitManagerRequest request) {
+    public static boolean isRegistered(ClusterState state, AdmitManagerRequest request) {
         return state.node(request.getNodeId())
                 .filter(node -> node.getName().equals(request.getNodeName())
                         && node.getManager().equals(request.getRole()))

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
 public final class RaftView implements KnownLeader, ReadIndex {
 
     /** A live follower responds several times within this window. */
-    private static final Duration HEARD_LATELY = Duration.ofSeconds(1);
+    private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(1);
 
     private final RaftMember member;
     private final ReadBarrier barrier;
@@ -28,7 +28,7 @@ public final class RaftView implements KnownLeader, ReadIndex {
 
     @Override
     public Optional<String> leaderId() {
-        return member.leaderPeerId().map(RaftView::nodeOf);
+        return member.leaderPeerId().map(RaftView::nodeIdOf);
     }
 
     @Override
@@ -37,8 +37,8 @@ public final class RaftView implements KnownLeader, ReadIndex {
     }
 
     @Override
-    public boolean hears(String nodeId) {
-        return member.reachableVoters(HEARD_LATELY).stream().map(RaftView::nodeOf).anyMatch(nodeId::equals);
+    public boolean isInContactWith(String nodeId) {
+        return member.reachableVoters(REACHABLE_WINDOW).stream().map(RaftView::nodeIdOf).anyMatch(nodeId::equals);
     }
 
     @Override
@@ -46,12 +46,12 @@ public final class RaftView implements KnownLeader, ReadIndex {
         try {
             return barrier.readIndex(timeout);
         } catch (NotLeaderException e) {
-            throw new NotLeadingException(Statuses.line(e));
+            throw new NotLeadingException(Statuses.message(e));
         }
     }
 
     /** A peer id starts with its node's id. */
-    private static String nodeOf(String peerId) {
+    private static String nodeIdOf(String peerId) {
         return peerId.length() > RandomId.LENGTH ? peerId.substring(0, RandomId.LENGTH) : peerId;
     }
 }

@@ -9,20 +9,20 @@ import java.util.Optional;
  * receive from a leader that it cannot reach. Its agents' reports would then get no further, and the leader, which
  * receives nothing from this manager, would consider those agents lost.
  */
-public record ReachableLeader(KnownLeader known, Quorum quorum) implements KnownLeader {
+public record ReachableLeader(KnownLeader delegate, Quorum quorum) implements KnownLeader {
 
     @Override
     public Optional<String> leaderId() {
-        return known.leaderId().filter(leader -> quorum.silentSince(leader).isEmpty());
+        return delegate.leaderId().filter(leader -> quorum.unreachableSince(leader).isEmpty());
     }
 
     @Override
     public long term() {
-        return known.term();
+        return delegate.term();
     }
 
     @Override
-    public boolean hears(String nodeId) {
-        return known.hears(nodeId);
+    public boolean isInContactWith(String nodeId) {
+        return delegate.isInContactWith(nodeId);
     }
 }

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * The managers as this manager sees them: their registration, vote and reachability and, on the leader, their
  * replication lag.
  */
-public final class SwarmView implements DescribeSwarm.View {
+public final class SwarmView implements DescribeSwarm.LocalView {
 
     private final String selfId;
     private final String httpAddress;
@@ -48,29 +48,29 @@ public final class SwarmView implements DescribeSwarm.View {
     }
 
     @Override
-    public GetSwarmStatusResponse look() {
+    public GetSwarmStatusResponse describe() {
         ClusterState state = member.feed().current();
         String leaderId = leadership.leaderId().orElse("");
         Map<String, Long> lag = member.lag();
         List<ManagerStatus> managers = managers(state, leaderId, lag);
-        GetSwarmStatusResponse.Builder answer = GetSwarmStatusResponse.newBuilder()
+        GetSwarmStatusResponse.Builder response = GetSwarmStatusResponse.newBuilder()
                 .setClusterId(member.identity().clusterId())
                 .setLeaderId(leaderId)
                 .setTerm(leadership.term())
                 .addAllManagers(managers)
-                .setNeeded(QuorumLoss.needed((int) managers.stream().filter(ManagerStatus::getVoter).count()))
-                .setOnline((int) managers.stream().filter(one -> one.getVoter() && one.getReachable()).count())
+                .setNeeded(QuorumLoss.quorumSize((int) managers.stream().filter(ManagerStatus::getVoter).count()))
+                .setOnline((int) managers.stream().filter(manager -> manager.getVoter() && manager.getReachable()).count())
                 .setIndex(state.index())
-                .setCertificateLifetime(lifetime(state))
+                .setCertificateLifetime(certificateLifetime(state))
                 .setRoot(RootViews.of(state, member.feed().now()))
                 .setFeatureLevel(state.featureLevel())
                 .setHttpAddress(httpAddress);
-        member.leadingSince().ifPresent(since -> answer.setLeaderSince(timestamp(since)));
-        quorum.leaderlessSince().ifPresent(since -> answer.setNoLeaderSince(timestamp(since)));
-        return answer.build();
+        member.leaderSince().ifPresent(since -> response.setLeaderSince(timestamp(since)));
+        quorum.leaderlessSince().ifPresent(since -> response.setNoLeaderSince(timestamp(since)));
+        return response.build();
     }
 
-    private static Duration lifetime(ClusterState state) {
+    private static Duration certificateLifetime(ClusterState state) {
         return state.cluster()
                 .filter(Cluster::hasCertificateLifetime)
                 .map(Cluster::getCertificateLifetime)
@@ -82,12 +82,12 @@ public final class SwarmView implements DescribeSwarm.View {
         List<ManagerStatus> managers = new ArrayList<>();
         for (Node node : state.nodes()) {
             if (node.hasManager()) {
-                managers.add(listed(node, voters, leaderId, lag));
+                managers.add(managerStatus(node, voters, leaderId, lag));
             }
         }
-        Set<String> known = managers.stream().map(ManagerStatus::getRaftPeerId).collect(Collectors.toSet());
+        Set<String> registeredPeerIds = managers.stream().map(ManagerStatus::getRaftPeerId).collect(Collectors.toSet());
         for (Voter voter : voters) {
-            if (!known.contains(voter.peerId())) {
+            if (!registeredPeerIds.contains(voter.peerId())) {
                 managers.add(ManagerStatus.newBuilder()
                         .setRaftPeerId(voter.peerId())
                         .setRaftAddress(voter.address())
@@ -99,10 +99,10 @@ public final class SwarmView implements DescribeSwarm.View {
         return managers;
     }
 
-    private ManagerStatus listed(Node node, Set<Voter> voters, String leaderId, Map<String, Long> lag) {
+    private ManagerStatus managerStatus(Node node, Set<Voter> voters, String leaderId, Map<String, Long> lag) {
         String peerId = node.getManager().getRaftPeerId();
         boolean self = node.getId().equals(selfId);
-        Optional<Instant> silent = self ? Optional.empty() : quorum.silentSince(node.getId());
+        Optional<Instant> unreachableSince = self ? Optional.empty() : quorum.unreachableSince(node.getId());
         ManagerStatus.Builder status = ManagerStatus.newBuilder()
                 .setNodeId(node.getId())
                 .setNodeName(node.getName())
@@ -112,10 +112,10 @@ public final class SwarmView implements DescribeSwarm.View {
                 .setVoter(voters.stream().anyMatch(voter -> voter.peerId().equals(peerId)))
                 .setLeader(node.getId().equals(leaderId))
                 .setSelf(self)
-                .setReachable(silent.isEmpty())
+                .setReachable(unreachableSince.isEmpty())
                 .setMureVersion(node.getManager().getMureVersion())
                 .setFeatureLevel(node.getManager().getFeatureLevel());
-        silent.ifPresent(since -> status.setSilentSince(timestamp(since)));
+        unreachableSince.ifPresent(since -> status.setSilentSince(timestamp(since)));
         Optional.ofNullable(lag.get(peerId)).ifPresent(status::setLag);
         return status.build();
     }

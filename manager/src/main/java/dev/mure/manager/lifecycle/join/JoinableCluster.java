@@ -33,9 +33,9 @@ public final class JoinableCluster {
 
     private static final Logger log = LoggerFactory.getLogger(JoinableCluster.class);
 
-    private static final Duration ONE_CALL = Duration.ofSeconds(15);
-    private static final Duration PAUSE = Duration.ofMillis(200);
-    private static final Duration REMIND = Duration.ofSeconds(5);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+    private static final Duration WARN_INTERVAL = Duration.ofSeconds(5);
 
     private final ManagerChannels channels;
     private final List<String> addresses;
@@ -47,7 +47,7 @@ public final class JoinableCluster {
 
     /** Requests the cluster's description, retrying until a manager responds or the timeout elapses. */
     public DescribeClusterResponse describe(Duration timeout) throws StartupException, InterruptedException {
-        return untilAnswered("asking for the cluster", timeout, new CompletableFuture<>(),
+        return callWithRetry("asking for the cluster", timeout, new CompletableFuture<>(),
                 stub -> stub.describeCluster(DescribeClusterRequest.getDefaultInstance()));
     }
 
@@ -59,22 +59,22 @@ public final class JoinableCluster {
      *     was removed
      */
     public void admit(AdmitManagerRequest request, DataKeys keys, Duration timeout,
-            CompletableFuture<FatalReason> died)
+            CompletableFuture<FatalReason> fatalError)
             throws StartupException, InterruptedException {
-        GetDataKeysRequest wanted = GetDataKeysRequest.newBuilder().setClusterId(request.getClusterId()).build();
-        untilAnswered("asking to be admitted", timeout, died, stub -> {
-            Optional<GetDataKeysResponse> given = given(stub, wanted);
-            if (given.isPresent()) {
-                take(given.get(), keys);
+        GetDataKeysRequest keysRequest = GetDataKeysRequest.newBuilder().setClusterId(request.getClusterId()).build();
+        callWithRetry("asking to be admitted", timeout, fatalError, stub -> {
+            Optional<GetDataKeysResponse> response = fetchDataKeys(stub, keysRequest);
+            if (response.isPresent()) {
+                storeDataKeys(response.get(), keys);
             }
             return stub.admitManager(request.toBuilder().setDataKeyId(keys.ring().newestId()).build());
         });
     }
 
     /** Returns empty if the leader's version predates data keys; its log is not encrypted. */
-    private static Optional<GetDataKeysResponse> given(PeerGrpc.PeerBlockingStub stub, GetDataKeysRequest wanted) {
+    private static Optional<GetDataKeysResponse> fetchDataKeys(PeerGrpc.PeerBlockingStub stub, GetDataKeysRequest keysRequest) {
         try {
-            return Optional.of(stub.getDataKeys(wanted));
+            return Optional.of(stub.getDataKeys(keysRequest));
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
                 return Optional.empty();
@@ -83,56 +83,56 @@ public final class JoinableCluster {
         }
     }
 
-    private static void take(GetDataKeysResponse given, DataKeys keys) throws IOException {
-        Optional<UnlockKey> lock =
-                UnlockKey.in(ClusterEncryption.newBuilder().setUnlockKey(given.getUnlockKey()).build());
-        keys.add(KeyRing.keys(given.getRing()), new KeyLock(lock, given.getIndex()));
+    private static void storeDataKeys(GetDataKeysResponse response, DataKeys keys) throws IOException {
+        Optional<UnlockKey> unlockKey =
+                UnlockKey.from(ClusterEncryption.newBuilder().setUnlockKey(response.getUnlockKey()).build());
+        keys.add(KeyRing.keys(response.getRing()), new KeyLock(unlockKey, response.getIndex()));
     }
 
     /** A sequence of calls that is retried as a whole. */
-    private interface Call<R> {
-        R on(PeerGrpc.PeerBlockingStub stub) throws IOException;
+    private interface Attempt<R> {
+        R run(PeerGrpc.PeerBlockingStub stub) throws IOException;
     }
 
-    private <R> R untilAnswered(String what, Duration timeout, CompletableFuture<FatalReason> died,
-            Call<R> call) throws StartupException, InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
-        Deadline remindAt = Deadline.in(REMIND);
+    private <R> R callWithRetry(String action, Duration timeout, CompletableFuture<FatalReason> fatalError,
+            Attempt<R> attempt) throws StartupException, InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
+        Deadline nextWarning = Deadline.after(WARN_INTERVAL);
         while (true) {
-            StringJoiner why = new StringJoiner("; ");
+            StringJoiner failures = new StringJoiner("; ");
             for (String address : addresses) {
                 try {
-                    return call.on(PeerGrpc.newBlockingStub(channels.to(address))
-                            .withDeadlineAfter(ONE_CALL.toMillis(), TimeUnit.MILLISECONDS));
+                    return attempt.run(PeerGrpc.newBlockingStub(channels.to(address))
+                            .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
                 } catch (IOException e) {
-                    throw new StartupException("the data keys can't be kept: " + Statuses.line(e));
+                    throw new StartupException("the data keys can't be kept: " + Statuses.message(e));
                 } catch (StatusRuntimeException e) {
-                    if (isFinal(e.getStatus())) {
+                    if (isPermanent(e.getStatus())) {
                         throw new StartupException(address + " refuses: " + e.getStatus().getDescription());
                     }
-                    why.add(address + " answers " + e.getStatus().getCode()
+                    failures.add(address + " answers " + e.getStatus().getCode()
                             + (e.getStatus().getDescription() == null
                                     ? ""
                                     : " (" + e.getStatus().getDescription() + ")"));
                 }
             }
-            if (died.isDone()) {
-                throw new StartupException(died.join().message(), died.join().kind().exitCode());
+            if (fatalError.isDone()) {
+                throw new StartupException(fatalError.join().message(), fatalError.join().kind().exitCode());
             }
-            if (deadline.isOver()) {
-                throw new StartupException("gave up " + what + " after " + timeout.toSeconds() + " s: " + why
+            if (deadline.isExpired()) {
+                throw new StartupException("gave up " + action + " after " + timeout.toSeconds() + " s: " + failures
                         + "; is a manager running there?");
             }
-            if (remindAt.isOver()) {
-                log.warn("Still {}: {}", what, why);
-                remindAt = Deadline.in(REMIND);
+            if (nextWarning.isExpired()) {
+                log.warn("Still {}: {}", action, failures);
+                nextWarning = Deadline.after(WARN_INTERVAL);
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_DELAY);
         }
     }
 
     /** True if a retry would fail in the same way. */
-    private static boolean isFinal(Status status) {
+    private static boolean isPermanent(Status status) {
         return switch (status.getCode()) {
             case INVALID_ARGUMENT, PERMISSION_DENIED, UNAUTHENTICATED, UNIMPLEMENTED -> true;
             case FAILED_PRECONDITION, OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, NOT_FOUND, ALREADY_EXISTS,

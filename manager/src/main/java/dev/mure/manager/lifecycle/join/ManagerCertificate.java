@@ -23,14 +23,14 @@ public final class ManagerCertificate {
      * True if the directory has a worker's certificate, which means that the node was demoted while its manager was
      * down.
      */
-    public static boolean isOfWorker(DataDirectory directory) throws IOException {
+    public static boolean hasWorkerCertificate(DataDirectory directory) throws IOException {
         return new CredentialFile(directory).read()
                 .filter(credentials -> credentials.identity().role() == NodeRole.WORKER)
                 .isPresent();
     }
 
     /** Returns the credentials of a manager that already belongs to a cluster, or fails if they are missing. */
-    public static Credentials ofMember(DataDirectory directory) throws IOException, StartupException {
+    public static Credentials require(DataDirectory directory) throws IOException, StartupException {
         return find(directory).orElseThrow(() -> new StartupException(directory.path() + " belongs to a cluster, but "
                 + new CredentialFile(directory).path() + " holds no manager's certificate: bring it back, or empty "
                 + directory.path() + " and join as a new manager"));

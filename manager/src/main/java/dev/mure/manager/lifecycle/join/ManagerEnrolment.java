@@ -14,7 +14,7 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.JoinRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,12 +35,12 @@ public final class ManagerEnrolment {
 
     private static final Logger log = LoggerFactory.getLogger(ManagerEnrolment.class);
 
-    private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
     /**
      * Short, because this manager may be able to continue without a new certificate, and all other managers may have
      * been down just as long.
      */
-    private static final Duration FIND_ANOTHER = Duration.ofSeconds(2);
+    private static final Duration REISSUE_TIMEOUT = Duration.ofSeconds(2);
 
     private final ManagerOptions options;
     private final DataDirectory directory;
@@ -61,20 +61,20 @@ public final class ManagerEnrolment {
      * @param existing this manager's Raft identity, if it already belongs to a cluster
      * @param promoted the credentials of a node that was just promoted
      */
-    public Enrolled enrol(Optional<RaftIdentity> known, Optional<Credentials> promoted)
+    public Enrolled enrol(Optional<RaftIdentity> existing, Optional<Credentials> promoted)
             throws StartupException, IOException, InterruptedException {
         if (promoted.isPresent()) {
             return withKeys(promoted.get());
         }
-        return known.isPresent() ? goOn(known.get()) : enter();
+        return existing.isPresent() ? resume(existing.get()) : createOrJoin();
     }
 
     /** Loads the credentials and keys of a manager that already belongs to a cluster. */
-    private Enrolled goOn(RaftIdentity identity) throws StartupException, IOException, InterruptedException {
+    private Enrolled resume(RaftIdentity identity) throws StartupException, IOException, InterruptedException {
         DataKeys keys = new StoredKeys(directory, random)
                 .await(identity.clusterId(), options.unlockKey(),
                         new HttpApiServer.Socket(options.socketPath(), options.socketGroup()));
-        return new Enrolled(certificate(), keys);
+        return new Enrolled(loadCredentials(), keys);
     }
 
     /**
@@ -82,40 +82,40 @@ public final class ManagerEnrolment {
      * expired certificate may still work: the other managers' certificates may have expired too, and they recognize
      * this manager by its key.
      */
-    private Credentials certificate() throws StartupException, IOException, InterruptedException {
-        Credentials present = sameNode(ManagerCertificate.ofMember(directory));
+    private Credentials loadCredentials() throws StartupException, IOException, InterruptedException {
+        Credentials stored = requireSameNode(ManagerCertificate.require(directory));
         Optional<JoinToken> token = options.token().filter(_ -> !options.join().isEmpty());
         if (token.isPresent() && new CredentialFile(directory).isOutdatedBy(token.get())) {
-            return join(token.get(), FIND_CLUSTER);
+            return join(token.get(), JOIN_TIMEOUT);
         }
-        if (token.isPresent() && !present.isGood(Instant.now())) {
+        if (token.isPresent() && !stored.isValidAt(Instant.now())) {
             try {
-                return join(token.get(), FIND_ANOTHER);
+                return join(token.get(), REISSUE_TIMEOUT);
             } catch (StartupException e) {
-                log.info("No other certificate for the join token yet: {}", Statuses.line(e));
+                log.info("No other certificate for the join token yet: {}", Statuses.message(e));
             }
         }
-        return present;
+        return stored;
     }
 
     /** A node that lost its id file was given a new id, and the other managers would see it as a different node. */
-    private Credentials sameNode(Credentials credentials) throws StartupException {
-        String certified = credentials.identity().nodeId();
-        if (!certified.equals(nodeId)) {
+    private Credentials requireSameNode(Credentials credentials) throws StartupException {
+        String certificateNodeId = credentials.identity().nodeId();
+        if (!certificateNodeId.equals(nodeId)) {
             throw new StartupException(directory.resolve("node") + " says that this is node " + nodeId
-                    + ", but its certificate is that of " + certified + ": write id=" + certified
+                    + ", but its certificate is that of " + certificateNodeId + ": write id=" + certificateNodeId
                     + " into that file, or empty " + directory.path() + " and join as a new manager");
         }
         return credentials;
     }
 
     /** Creates a cluster or joins one. */
-    private Enrolled enter() throws StartupException, IOException, InterruptedException {
+    private Enrolled createOrJoin() throws StartupException, IOException, InterruptedException {
         if (options.init()) {
             return new NewCluster(directory, options.name(), options.autolock(), random)
-                    .found(RandomId.next(random), nodeId, Instant.now());
+                    .bootstrap(RandomId.next(random), nodeId, Instant.now());
         }
-        return withKeys(letIn());
+        return withKeys(obtainJoinCredentials());
     }
 
     /** Opens the data keys left by an earlier attempt; the leader supplies the missing ones. */
@@ -124,26 +124,26 @@ public final class ManagerEnrolment {
                 .open(credentials.identity().clusterId(), options.unlockKey()));
     }
 
-    private Credentials letIn() throws StartupException, IOException, InterruptedException {
+    private Credentials obtainJoinCredentials() throws StartupException, IOException, InterruptedException {
         if (options.join().isEmpty()) {
-            throw new CredentialFile(directory).read().map(worker -> ofWorker(directory.path(), worker.identity()))
-                    .orElseGet(() -> belongsToNobody(directory.path()));
+            throw new CredentialFile(directory).read().map(worker -> workerDirectoryError(directory.path(), worker.identity()))
+                    .orElseGet(() -> noClusterError(directory.path()));
         }
         Optional<JoinToken> token = options.token();
         if (token.isPresent()) {
-            return join(token.get(), FIND_CLUSTER);
+            return join(token.get(), JOIN_TIMEOUT);
         }
         return ManagerCertificate.find(directory)
                 .orElseThrow(() -> new StartupException("joining needs a token: add --token TOKEN; get it with"
                         + " 'mure swarm join-token manager' on a manager of the cluster"));
     }
 
-    public static StartupException belongsToNobody(Path directory) {
+    public static StartupException noClusterError(Path directory) {
         return new StartupException(directory + " belongs to no cluster yet: add --init to make a new one, or --join"
                 + " HOST:PORT and --token TOKEN to join one");
     }
 
-    private static StartupException ofWorker(Path directory, NodeIdentity worker) {
+    private static StartupException workerDirectoryError(Path directory, NodeIdentity worker) {
         return new StartupException(
                 directory + " is that of a worker of cluster " + worker.clusterId() + ": run 'mure node"
                         + " promote " + worker.nodeId()
@@ -156,8 +156,8 @@ public final class ManagerEnrolment {
             return new JoinRequest(directory, nodeId, options.name(), Optional.of(NodeRole.MANAGER), token,
                     options.join())
                     .join(timeout).credentials();
-        } catch (EnrolmentRefusedException e) {
-            throw new StartupException(Statuses.line(e));
+        } catch (EnrolmentRejectedException e) {
+            throw new StartupException(Statuses.message(e));
         }
     }
 

@@ -18,23 +18,23 @@ import java.util.function.Consumer;
 public final class MembershipWatcher implements AutoCloseable {
 
     /** Rate-limits the checks, because a node may change often while its desired credentials rarely do. */
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration MIN_CHECK_INTERVAL = Duration.ofMillis(100);
 
     private final String nodeId;
     private final AppliedState state;
-    private final Consumer<DesiredCredentials> follower;
+    private final Consumer<DesiredCredentials> listener;
     private final Thread thread = Thread.ofVirtual().name("own-standing").unstarted(this::run);
-    private Optional<DesiredCredentials> told = Optional.empty();
+    private Optional<DesiredCredentials> lastPublished = Optional.empty();
 
     /**
      * Creates the watcher of one manager.
      *
      * @param listener called with the initial value and on every change; must not block
      */
-    public MembershipWatcher(String nodeId, AppliedState state, Consumer<DesiredCredentials> follower) {
+    public MembershipWatcher(String nodeId, AppliedState state, Consumer<DesiredCredentials> listener) {
         this.nodeId = nodeId;
         this.state = state;
-        this.follower = follower;
+        this.listener = listener;
     }
 
     public void start() {
@@ -47,29 +47,29 @@ public final class MembershipWatcher implements AutoCloseable {
     }
 
     private void run() {
-        try (AppliedState.Changes changes = state.subscribe("own standing", this::concerns)) {
-            tell(state.current());
+        try (AppliedState.ChangeSubscription changes = state.subscribe("own standing", this::isRelevant)) {
+            publish(state.current());
             while (true) {
-                changes.next().ifPresent(change -> tell(change.state()));
-                Thread.sleep(PAUSE);
+                changes.next().ifPresent(change -> publish(change.state()));
+                Thread.sleep(MIN_CHECK_INTERVAL);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private boolean concerns(StateDelta delta) {
+    private boolean isRelevant(StateDelta delta) {
         return delta.cluster() || delta.nodes().contains(nodeId) || delta.restored();
     }
 
     /** Ignores a demotion: a demoted manager stops first, and gets its worker certificate afterwards. */
-    private void tell(ClusterState current) {
-        Optional<DesiredCredentials> standing = DesiredMembership.of(current, nodeId)
+    private void publish(ClusterState current) {
+        Optional<DesiredCredentials> desired = DesiredMembership.of(current, nodeId)
                 .flatMap(DesiredCredentialsCall::parse)
-                .filter(wanted -> wanted.role() == NodeRole.MANAGER);
-        if (!standing.equals(told)) {
-            told = standing;
-            standing.ifPresent(follower);
+                .filter(credentials -> credentials.role() == NodeRole.MANAGER);
+        if (!desired.equals(lastPublished)) {
+            lastPublished = desired;
+            desired.ifPresent(listener);
         }
     }
 }

@@ -12,7 +12,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyFile;
 import dev.mure.manager.replication.encryption.KeyRing;
-import dev.mure.manager.replication.encryption.SecretText;
+import dev.mure.manager.replication.encryption.SecretFileCipher;
 import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.AuthorityFile;
@@ -47,9 +47,9 @@ public final class NewCluster {
     /** Docker's default. */
     private static final int TASK_HISTORY_LIMIT = 5;
 
-    private static final int HEARTBEAT_SECONDS = 1;
+    private static final int HEARTBEAT_PERIOD_SECONDS = 1;
     private static final int NODE_GRACE_SECONDS = 5;
-    private static final int FIRST_DATA_KEY = 1;
+    private static final int FIRST_DATA_KEY_ID = 1;
 
     private final DataDirectory directory;
     private final CredentialFile credentialFile;
@@ -76,17 +76,17 @@ public final class NewCluster {
      *
      * @throws StartupException if the node already belongs to a cluster
      */
-    public ManagerEnrolment.Enrolled found(String clusterId, String nodeId, Instant now)
+    public ManagerEnrolment.Enrolled bootstrap(String clusterId, String nodeId, Instant now)
             throws IOException, StartupException {
-        Optional<Credentials> present = credentialFile.read();
-        if (present.isPresent() && !new AuthorityFile(directory, SecretCipher.NONE).exists()) {
-            throw new StartupException("this node belongs to cluster " + present.get().identity().clusterId()
+        Optional<Credentials> existing = credentialFile.read();
+        if (existing.isPresent() && !new AuthorityFile(directory, SecretCipher.NONE).exists()) {
+            throw new StartupException("this node belongs to cluster " + existing.get().identity().clusterId()
                     + " already (" + credentialFile.path() + "): use another --data-dir for a new cluster");
         }
-        DataKeys keys = new KeyFile(directory, random).create(KeyRing.fresh(clusterId, FIRST_DATA_KEY, random));
+        DataKeys keys = new KeyFile(directory, random).create(KeyRing.generate(clusterId, FIRST_DATA_KEY_ID, random));
         CertificateAuthority authority = CertificateAuthority.create(clusterId, random, now);
-        new AuthorityFile(directory, new SecretText(keys)).write(authority);
-        Credentials credentials = Credentials.ofFirst(authority,
+        new AuthorityFile(directory, new SecretFileCipher(keys)).write(authority);
+        Credentials credentials = Credentials.ofFirstManager(authority,
                 new NodeIdentity(nodeId, NodeRole.MANAGER, clusterId), credentialFile.hosts(), random, now);
         credentialFile.write(credentials);
         return new ManagerEnrolment.Enrolled(credentials, keys);
@@ -97,23 +97,23 @@ public final class NewCluster {
      *
      * @param keys this manager's data keys
      */
-    public void complete(DataKeys keys, Decisions decisions, Duration timeout)
+    public void completeBootstrap(DataKeys keys, Decisions decisions, Duration timeout)
             throws IOException, RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        AuthorityFile authorityFile = new AuthorityFile(directory, new SecretText(keys));
+        AuthorityFile authorityFile = new AuthorityFile(directory, new SecretFileCipher(keys));
         Optional<CertificateAuthority> authority = authorityFile.read();
         if (authority.isEmpty()) {
             return;
         }
         Credentials founder = credentialFile.read()
                 .orElseThrow(() -> new IOException(credentialFile.path() + " is missing: bring it back"));
-        decisions.commit(unlessThere(authority.get(), founder, keys.ring().newestId()), timeout);
+        decisions.commit(initializeIfAbsent(authority.get(), founder, keys.ring().newestId()), timeout);
         authorityFile.delete();
     }
 
-    private Decision<Boolean> unlessThere(CertificateAuthority authority, Credentials founder, int dataKey) {
-        List<Mutation> first = List.of(
+    private Decision<Boolean> initializeIfAbsent(CertificateAuthority authority, Credentials founder, int dataKeyId) {
+        List<Mutation> mutations = List.of(
                 Mutation.newBuilder().setPutCluster(settings(authority, founder.identity().clusterId())
-                        .setEncryption(encryption(dataKey))).build(),
+                        .setEncryption(encryption(dataKeyId))).build(),
                 Mutation.newBuilder()
                         .setEnrolNode(EnrolNode.newBuilder()
                                 .setNodeId(founder.identity().nodeId())
@@ -124,15 +124,15 @@ public final class NewCluster {
                         .build());
         return (pending, now) -> pending.cluster().isPresent()
                 ? DecisionResult.unchanged(false)
-                : new DecisionResult<>(first, Optional.empty(), true);
+                : new DecisionResult<>(mutations, Optional.empty(), true);
     }
 
-    private ClusterEncryption.Builder encryption(int dataKey) {
+    private ClusterEncryption.Builder encryption(int dataKeyId) {
         ClusterEncryption.Builder encryption = ClusterEncryption.newBuilder()
-                .setDataKeyId(dataKey)
-                .setSettledDataKeyId(dataKey);
+                .setDataKeyId(dataKeyId)
+                .setSettledDataKeyId(dataKeyId);
         return autolock
-                ? encryption.setUnlockKey(ByteString.copyFrom(UnlockKey.fresh(random).encoded()))
+                ? encryption.setUnlockKey(ByteString.copyFrom(UnlockKey.generate(random).encoded()))
                 : encryption;
     }
 
@@ -142,7 +142,7 @@ public final class NewCluster {
                 .setEpoch(1)
                 .setFeatureLevel(FeatureLevel.FIRST)
                 .setTaskHistoryLimit(TASK_HISTORY_LIMIT)
-                .setHeartbeatPeriod(com.google.protobuf.Duration.newBuilder().setSeconds(HEARTBEAT_SECONDS))
+                .setHeartbeatPeriod(com.google.protobuf.Duration.newBuilder().setSeconds(HEARTBEAT_PERIOD_SECONDS))
                 .setNodeGrace(com.google.protobuf.Duration.newBuilder().setSeconds(NODE_GRACE_SECONDS))
                 .setTrust(ClusterTrust.newBuilder()
                         .setRootCertificate(ByteString.copyFrom(authority.root().encoded()))

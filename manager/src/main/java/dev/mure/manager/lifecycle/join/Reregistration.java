@@ -19,25 +19,25 @@ public final class Reregistration {
     private static final Logger log = LoggerFactory.getLogger(Reregistration.class);
 
     /** Has the leader register the manager. */
-    public interface Announcement {
-        void make() throws StartupException, InterruptedException;
+    public interface Registrar {
+        void register() throws StartupException, InterruptedException;
     }
 
     private Reregistration() {}
 
     /** Registers the manager again if its state later shows a different registration. Returns immediately. */
-    public static void whenNeeded(RaftMember member, AdmitManagerRequest self, Announcement announcement) {
+    public static void watch(RaftMember member, AdmitManagerRequest self, Registrar registrar) {
         Subscription changes = member.feed().subscribe("own listing",
                 delta -> delta.restored() || delta.nodes().contains(self.getNodeId()));
-        var _ = member.died().thenRun(changes::close);
+        var _ = member.fatalError().thenRun(changes::close);
         Thread.ofVirtual().name("relisting").start(() -> {
             try (changes) {
-                while (!listsOtherwise(member.feed().current(), self)) {
+                while (!isRegistrationOutdated(member.feed().current(), self)) {
                     if (changes.take().isEmpty()) {
                         return;
                     }
                 }
-                announcement.make();
+                registrar.register();
             } catch (StartupException e) {
                 log.warn("The cluster lists this manager as it was at an earlier start, until it is started again: {}",
                         e.getMessage());
@@ -48,7 +48,7 @@ public final class Reregistration {
     }
 
     /** A member that is not registered at all was demoted or removed, and must not request readmission. */
-    private static boolean listsOtherwise(ClusterState state, AdmitManagerRequest self) {
+    private static boolean isRegistrationOutdated(ClusterState state, AdmitManagerRequest self) {
         return state.node(self.getNodeId()).map(Node::getManager)
                 .filter(role -> role.getRaftPeerId().equals(self.getRole().getRaftPeerId()))
                 .filter(role -> !role.equals(self.getRole()))

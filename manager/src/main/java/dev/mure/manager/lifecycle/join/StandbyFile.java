@@ -20,14 +20,14 @@ public final class StandbyFile {
      * @param managers the managers to query about the node's promotion, HOST:PORT
      * @param demoted true if the node was a manager; a restart must not make it one again, regardless of its options
      */
-    public record Note(List<String> managers, boolean demoted) {
+    public record Contents(List<String> managers, boolean demoted) {
 
-        public Note {
+        public Contents {
             managers = List.copyOf(managers);
         }
     }
 
-    private static final String MANAGERS = "managers=";
+    private static final String MANAGERS_PREFIX = "managers=";
     /** Earlier versions wrote the file only for demoted nodes, so the marker is on the other nodes. */
     private static final String NOT_DEMOTED = "demoted=false";
 
@@ -42,20 +42,20 @@ public final class StandbyFile {
     }
 
     /** Reads the file. If it is absent, no manager is known and the node was not demoted. */
-    public Note read() throws IOException {
+    public Contents read() throws IOException {
         if (!Files.exists(file)) {
-            return new Note(List.of(), false);
+            return new Contents(List.of(), false);
         }
         List<String> lines = Files.readString(file).lines().map(String::strip).toList();
-        List<String> managers = lines.stream().filter(line -> line.startsWith(MANAGERS))
-                .flatMap(line -> Stream.of(line.substring(MANAGERS.length()).split(",", -1)))
+        List<String> managers = lines.stream().filter(line -> line.startsWith(MANAGERS_PREFIX))
+                .flatMap(line -> Stream.of(line.substring(MANAGERS_PREFIX.length()).split(",", -1)))
                 .filter(address -> !address.isEmpty()).toList();
-        return new Note(managers, !lines.contains(NOT_DEMOTED));
+        return new Contents(managers, !lines.contains(NOT_DEMOTED));
     }
 
-    public void write(Note note) throws IOException {
+    public void write(Contents contents) throws IOException {
         DurableFile.replace(file,
-                (note.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS + String.join(",", note.managers()) + "\n");
+                (contents.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS_PREFIX + String.join(",", contents.managers()) + "\n");
     }
 
     public void delete() throws IOException {

@@ -12,7 +12,7 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.ConfirmationCall;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.ReissueCall;
@@ -39,9 +39,9 @@ public final class StandbyManager {
 
     private static final Logger log = LoggerFactory.getLogger(StandbyManager.class);
 
-    private static final Duration PERIOD = Duration.ofSeconds(1);
-    private static final Duration SOON = Duration.ofMillis(100);
-    private static final Duration FIND_CLUSTER = Duration.ofSeconds(60);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration PROMOTED_POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
     private final ManagerOptions options;
     private final DataDirectory directory;
@@ -57,14 +57,14 @@ public final class StandbyManager {
         this.nodeId = nodeId;
         this.file = new StandbyFile(directory);
         this.random = random;
-        this.managers = merged(file.read().managers(), options.join());
+        this.managers = merge(file.read().managers(), options.join());
     }
 
     /**
      * True if the process has to stand by: the node was demoted, or it is a worker and the process was started with
      * {@code --standby}.
      */
-    public boolean isCalledFor() throws IOException {
+    public boolean isRequired() throws IOException {
         return file.read().demoted() || (options.standby() && ManagerCertificate.find(directory).isEmpty());
     }
 
@@ -83,49 +83,49 @@ public final class StandbyManager {
         if (managers.isEmpty()) {
             throw new StartupException("--standby needs a manager to ask: add --join HOST:PORT");
         }
-        NodeTls tls = new NodeTls(credentials());
+        NodeTls tls = new NodeTls(obtainCredentials());
         try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
-                ManagerChannels unshown = new ManagerChannels(GrpcTls.unshown(tls), System::nanoTime)) {
+                ManagerChannels anonymousChannels = new ManagerChannels(GrpcTls.anonymousClient(tls), System::nanoTime)) {
             CredentialRenewal renewal = new CredentialRenewal(directory, tls,
-                    request -> RenewalCall.on(channels.to(managers.get(random.nextInt(managers.size()))), request),
-                    request -> ReissueCall.on(unshown.to(managers.get(random.nextInt(managers.size()))), nodeId,
+                    request -> RenewalCall.send(channels.to(managers.get(random.nextInt(managers.size()))), request),
+                    request -> ReissueCall.send(anonymousChannels.to(managers.get(random.nextInt(managers.size()))), nodeId,
                             request),
-                    root -> ConfirmationCall.on(channels.to(managers.get(random.nextInt(managers.size()))), root),
+                    root -> ConfirmationCall.send(channels.to(managers.get(random.nextInt(managers.size()))), root),
                     random);
-            Thread renewing = Thread.ofVirtual().name("certificate-renewal").start(() -> run(renewal));
+            Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").start(() -> runRenewal(renewal));
             try {
                 return awaitPromotion(tls, channels, renewal);
             } finally {
-                renewing.interrupt();
-                renewing.join();
+                renewalThread.interrupt();
+                renewalThread.join();
             }
         }
     }
 
     private Credentials awaitPromotion(NodeTls tls, ManagerChannels channels, CredentialRenewal renewal)
             throws StartupException, IOException, InterruptedException {
-        for (boolean told = false;;) {
-            Optional<GetStandingResponse> answer = ask(channels, managers);
+        for (boolean announced = false;;) {
+            Optional<GetStandingResponse> response = queryMembership(channels, managers);
             boolean promoted = false;
-            if (answer.isPresent()) {
-                if (answer.get().getStanding().getLeaving()) {
+            if (response.isPresent()) {
+                if (response.get().getStanding().getLeaving()) {
                     throw new StartupException("this node leaves the swarm");
                 }
-                learn(answer.get().getManagerAddressesList());
-                var standing = DesiredCredentialsCall.parse(answer.get().getStanding());
-                standing.ifPresent(renewal::want);
-                promoted = standing.filter(wanted -> wanted.role() == NodeRole.MANAGER).isPresent();
-                if (promoted && standing.orElseThrow().fits(tls.credentials())) {
+                updateManagers(response.get().getManagerAddressesList());
+                var desired = DesiredCredentialsCall.parse(response.get().getStanding());
+                desired.ifPresent(renewal::setDesired);
+                promoted = desired.filter(credentials -> credentials.role() == NodeRole.MANAGER).isPresent();
+                if (promoted && desired.orElseThrow().isSatisfiedBy(tls.credentials())) {
                     log.info("This node was made a manager");
                     return tls.credentials();
                 }
             }
-            if (!promoted && !told) {
-                told = true;
-                ReadyNotifier.tell();
+            if (!promoted && !announced) {
+                announced = true;
+                ReadyNotifier.notifyReady();
                 log.info("This node is a worker: standing by until 'mure node promote {}'", nodeId);
             }
-            Thread.sleep(promoted ? SOON : PERIOD);
+            Thread.sleep(promoted ? PROMOTED_POLL_INTERVAL : POLL_INTERVAL);
         }
     }
 
@@ -134,11 +134,11 @@ public final class StandbyManager {
      *
      * @throws StartupException if the cluster denies access to the node or does not have it
      */
-    public static Optional<GetStandingResponse> ask(ManagerChannels channels, List<String> managers)
+    public static Optional<GetStandingResponse> queryMembership(ManagerChannels channels, List<String> managers)
             throws StartupException {
         for (String manager : managers) {
             try {
-                return Optional.of(DesiredCredentialsCall.on(channels.to(manager)));
+                return Optional.of(DesiredCredentialsCall.send(channels.to(manager)));
             } catch (StatusRuntimeException e) {
                 Status.Code code = e.getStatus().getCode();
                 if (code == Status.Code.PERMISSION_DENIED || code == Status.Code.NOT_FOUND) {
@@ -150,11 +150,11 @@ public final class StandbyManager {
         return Optional.empty();
     }
 
-    private void learn(List<String> now) {
-        if (!now.isEmpty() && !managers.equals(merged(now, options.join()))) {
-            managers = merged(now, options.join());
+    private void updateManagers(List<String> reported) {
+        if (!reported.isEmpty() && !managers.equals(merge(reported, options.join()))) {
+            managers = merge(reported, options.join());
             try {
-                file.write(new StandbyFile.Note(managers, file.read().demoted()));
+                file.write(new StandbyFile.Contents(managers, file.read().demoted()));
             } catch (IOException e) {
                 log.warn("After a restart this node will not know of today's managers: {}", e.toString());
             }
@@ -165,37 +165,37 @@ public final class StandbyManager {
      * Returns the node's stored credentials. If there are none, obtains them with the join token (a worker's or a
      * manager's); without a token, waits for an agent on the same directory to obtain them.
      */
-    private Credentials credentials() throws StartupException, IOException, InterruptedException {
-        CredentialFile credentials = new CredentialFile(directory);
-        if (credentials.read().isEmpty() && options.token().isPresent()) {
+    private Credentials obtainCredentials() throws StartupException, IOException, InterruptedException {
+        CredentialFile credentialFile = new CredentialFile(directory);
+        if (credentialFile.read().isEmpty() && options.token().isPresent()) {
             try {
                 return new JoinRequest(directory, nodeId, options.name(), Optional.empty(), options.token().get(),
                         managers)
-                        .join(FIND_CLUSTER).credentials();
-            } catch (EnrolmentRefusedException e) {
-                throw new StartupException(Statuses.line(e));
+                        .join(JOIN_TIMEOUT).credentials();
+            } catch (EnrolmentRejectedException e) {
+                throw new StartupException(Statuses.message(e));
             }
         }
-        boolean told = false;
-        Optional<Credentials> found = credentials.read();
+        boolean announced = false;
+        Optional<Credentials> found = credentialFile.read();
         while (found.isEmpty()) {
-            if (!told) {
+            if (!announced) {
                 log.info("No certificate yet: waiting for an agent that joins with the directory {}", directory.path());
-                told = true;
+                announced = true;
             }
-            Thread.sleep(PERIOD);
-            found = credentials.read();
+            Thread.sleep(POLL_INTERVAL);
+            found = credentialFile.read();
         }
         return found.get();
     }
 
-    private static List<String> merged(List<String> some, List<String> more) {
-        Set<String> all = new LinkedHashSet<>(some);
-        all.addAll(more);
+    private static List<String> merge(List<String> first, List<String> second) {
+        Set<String> all = new LinkedHashSet<>(first);
+        all.addAll(second);
         return List.copyOf(all);
     }
 
-    private static void run(CredentialRenewal renewal) {
+    private static void runRenewal(CredentialRenewal renewal) {
         try {
             renewal.run();
         } catch (InterruptedException e) {

@@ -22,7 +22,7 @@ import java.util.Optional;
 public final class PostRecovery {
 
     /** Long, because an operator has to restart each agent. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration AGENT_RECONNECT_TIMEOUT = Duration.ofMinutes(5);
 
     private PostRecovery() {}
 
@@ -33,14 +33,14 @@ public final class PostRecovery {
      * @param moved true if the manager's address has changed; its agents must then be given the new address, and are
      *     waited for
      */
-    public static Decision<Boolean> note(String self, boolean moved) {
+    public static Decision<Boolean> decision(String self, boolean moved) {
         return (pending, now) -> {
-            Remaining left = withoutManagersBut(pending, self, now);
-            List<Mutation> mutations = new ArrayList<>(left.mutations());
+            ManagerRemoval removal = removeManagersExcept(pending, self, now);
+            List<Mutation> mutations = new ArrayList<>(removal.mutations());
             if (moved) {
-                mutations.addAll(heldByNobody(pending));
+                mutations.addAll(detachSessions(pending));
             }
-            left.cluster().map(cluster -> withNextEpoch(cluster, moved ? now + TIMEOUT.toMillis() : 0))
+            removal.cluster().map(cluster -> withNextEpoch(cluster, moved ? now + AGENT_RECONNECT_TIMEOUT.toMillis() : 0))
                     .ifPresent(next -> mutations.add(Mutation.newBuilder().setPutCluster(next).build()));
             return new DecisionResult<>(mutations, Optional.empty(), true);
         };
@@ -50,7 +50,7 @@ public final class PostRecovery {
      * Detaches the sessions from their managers. A manager with a new address is a new manager to its agents, and the
      * agents of former managers are waited for.
      */
-    private static List<Mutation> heldByNobody(ClusterState state) {
+    private static List<Mutation> detachSessions(ClusterState state) {
         return state.nodes().stream()
                 .filter(node -> node.hasSession() && node.getState() == NodeState.NODE_STATE_READY)
                 .map(node -> Mutation.newBuilder()
@@ -68,14 +68,14 @@ public final class PostRecovery {
      * @param mutations the changes to their nodes
      * @param cluster the cluster with their keys revoked
      */
-    record Remaining(List<Mutation> mutations, Optional<Cluster> cluster) {}
+    record ManagerRemoval(List<Mutation> mutations, Optional<Cluster> cluster) {}
 
     /**
      * Removes all managers except the one with the given Raft id.
      *
      * @param now state time
      */
-    static Remaining withoutManagersBut(ClusterState state, String raftPeerId, long now) {
+    static ManagerRemoval removeManagersExcept(ClusterState state, String raftPeerId, long now) {
         List<Mutation> mutations = new ArrayList<>();
         Optional<Cluster> cluster = state.cluster();
         for (Node node : state.nodes()) {
@@ -83,16 +83,16 @@ public final class PostRecovery {
                 mutations.addAll(node.hasSession()
                         ? Demotion.of(node)
                         : List.of(Mutation.newBuilder().setForgetNode(node.getId()).build()));
-                cluster = cluster.map(known -> Demotion.revoking(known, node, now));
+                cluster = cluster.map(current -> Demotion.withKeysRevoked(current, node, now));
             }
         }
-        return new Remaining(mutations, cluster);
+        return new ManagerRemoval(mutations, cluster);
     }
 
-    private static Cluster withNextEpoch(Cluster cluster, long awaitedUntil) {
+    private static Cluster withNextEpoch(Cluster cluster, long agentDeadlineMillis) {
         return cluster.toBuilder()
                 .setEpoch(cluster.getEpoch() + 1)
-                .setAgentsAwaitedUntilClockMillis(Math.max(cluster.getAgentsAwaitedUntilClockMillis(), awaitedUntil))
+                .setAgentsAwaitedUntilClockMillis(Math.max(cluster.getAgentsAwaitedUntilClockMillis(), agentDeadlineMillis))
                 .build();
     }
 }

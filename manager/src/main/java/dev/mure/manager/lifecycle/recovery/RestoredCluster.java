@@ -35,8 +35,8 @@ final class RestoredCluster {
      * @param timeout how long after its first start the cluster waits for previously connected agents
      */
     static ClusterState of(ClusterState saved, Credentials founder, String nodeName, Instant now, Duration timeout) {
-        PostRecovery.Remaining left = PostRecovery.withoutManagersBut(saved, "", saved.clockMillis());
-        List<Mutation> mutations = new ArrayList<>(left.mutations());
+        PostRecovery.ManagerRemoval removal = PostRecovery.removeManagersExcept(saved, "", saved.clockMillis());
+        List<Mutation> mutations = new ArrayList<>(removal.mutations());
         mutations.add(Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder()
                         .setNodeId(founder.identity().nodeId())
@@ -45,11 +45,11 @@ final class RestoredCluster {
                                 .setRole(CertificateRole.CERTIFICATE_ROLE_MANAGER)
                                 .setKeyDigest(ByteString.copyFrom(founder.keyDigest()))))
                 .build());
-        Cluster before = left.cluster().orElseThrow();
+        Cluster previous = removal.cluster().orElseThrow();
         mutations.add(Mutation.newBuilder()
-                .setPutCluster(before.toBuilder()
-                        .setEpoch(epochAfter(before.getEpoch(), now))
-                        .setEncryption(withNewDataKey(before.getEncryption(), saved.clockMillis()))
+                .setPutCluster(previous.toBuilder()
+                        .setEpoch(nextEpoch(previous.getEpoch(), now))
+                        .setEncryption(withNewDataKey(previous.getEncryption(), saved.clockMillis()))
                         .setAgentsAwaitedUntilClockMillis(saved.clockMillis() + timeout.toMillis()))
                 .build());
         return Applier.applyAhead(saved, Transaction.newBuilder()
@@ -63,9 +63,9 @@ final class RestoredCluster {
      * Backups contain no data keys. The unlock key is retained, because an operator who restores an autolocked cluster
      * has it.
      */
-    private static ClusterEncryption withNewDataKey(ClusterEncryption before, long clockMillis) {
-        int next = before.getDataKeyId() + 1;
-        return before.toBuilder()
+    private static ClusterEncryption withNewDataKey(ClusterEncryption previous, long clockMillis) {
+        int next = previous.getDataKeyId() + 1;
+        return previous.toBuilder()
                 .setDataKeyId(next)
                 .setDataKeySinceClockMillis(clockMillis)
                 .setSettledDataKeyId(next)
@@ -77,7 +77,7 @@ final class RestoredCluster {
      * raised after the backup, and the same backup may be restored twice; Unix time in seconds exceeds all of those
      * epochs.
      */
-    private static long epochAfter(long saved, Instant now) {
+    private static long nextEpoch(long saved, Instant now) {
         return Math.max(saved + 1, now.getEpochSecond());
     }
 }

@@ -61,7 +61,7 @@ public final class RestoredDirectory {
         if (Files.exists(path) && !Files.isDirectory(path)) {
             throw new StartupException(path + " is no directory");
         }
-        if (!content().isEmpty()) {
+        if (!listEntries().isEmpty()) {
             throw new StartupException(path + " is not empty: name a fresh directory with --data-dir");
         }
     }
@@ -74,12 +74,12 @@ public final class RestoredDirectory {
      */
     public String write(ClusterState saved, String nodeName, RandomGenerator random, Instant now, Duration timeout)
             throws StartupException, RaftStartException, IOException {
-        CertificateAuthority authority = authority(saved);
-        boolean made = !Files.exists(path);
+        CertificateAuthority authority = parseCa(saved);
+        boolean createsDirectory = !Files.exists(path);
         try {
             return write(saved, authority, nodeName, random, now, timeout);
         } catch (StartupException | RaftStartException | IOException | RuntimeException e) {
-            clear(made);
+            cleanUp(createsDirectory);
             throw e;
         }
     }
@@ -87,28 +87,28 @@ public final class RestoredDirectory {
     private String write(ClusterState saved, CertificateAuthority authority, String nodeName, RandomGenerator random,
             Instant now, Duration timeout) throws StartupException, RaftStartException, IOException {
         DataDirectory directory = DataDirectory.open(path);
-        Optional<FileLock> claimed = directory.lock("manager");
-        if (claimed.isEmpty()) {
+        Optional<FileLock> lock = directory.lock("manager");
+        if (lock.isEmpty()) {
             throw new StartupException("another process is at work on " + path);
         }
-        try (FileLock _ = claimed.get()) {
+        try (FileLock _ = lock.get()) {
             String clusterId = saved.cluster().map(Cluster::getId).orElseThrow();
             String nodeId = directory.nodeId(random);
-            Credentials founder = Credentials.ofFirst(authority,
+            Credentials founder = Credentials.ofFirstManager(authority,
                     new NodeIdentity(nodeId, NodeRole.MANAGER, clusterId), random, now);
             new CredentialFile(directory).write(founder);
             RaftSettings settings = RaftSettings.of(directory.path(), AdvertisedAddress.bindHost(advertise), raftPort,
                     new NodeAddress(advertise, raftPort).toString());
             ClusterState state = RestoredCluster.of(saved, founder, nodeName, now, timeout);
-            int dataKey = state.cluster().orElseThrow().getEncryption().getDataKeyId();
-            DataKeys keys = new KeyFile(directory, random).create(KeyRing.fresh(clusterId, dataKey, random));
+            int dataKeyId = state.cluster().orElseThrow().getEncryption().getDataKeyId();
+            DataKeys keys = new KeyFile(directory, random).create(KeyRing.generate(clusterId, dataKeyId, random));
             var _ = RestoredMember.write(settings, keys, clusterId, nodeId, state);
-            directory.leaveToOwner();
+            directory.restoreOwnership();
             return nodeId;
         }
     }
 
-    private static CertificateAuthority authority(ClusterState saved) throws StartupException {
+    private static CertificateAuthority parseCa(ClusterState saved) throws StartupException {
         ClusterTrust trust = saved.cluster().map(Cluster::getTrust).orElse(ClusterTrust.getDefaultInstance());
         try {
             return CertificateAuthority.parse(trust.getRootCertificate().toByteArray(),
@@ -118,7 +118,7 @@ public final class RestoredDirectory {
         }
     }
 
-    private List<Path> content() throws IOException {
+    private List<Path> listEntries() throws IOException {
         if (!Files.isDirectory(path)) {
             return List.of();
         }
@@ -127,13 +127,13 @@ public final class RestoredDirectory {
         }
     }
 
-    private void clear(boolean directoryToo) throws IOException {
+    private void cleanUp(boolean includingDirectory) throws IOException {
         if (!Files.isDirectory(path)) {
             return;
         }
         try (Stream<Path> files = Files.walk(path)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                if (directoryToo || !file.equals(path)) {
+                if (includingDirectory || !file.equals(path)) {
                     Files.delete(file);
                 }
             }

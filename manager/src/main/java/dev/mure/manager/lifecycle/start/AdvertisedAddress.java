@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 public final class AdvertisedAddress {
 
     public static final String LOOPBACK = "127.0.0.1";
-    private static final String EVERYWHERE = "0.0.0.0";
+    private static final String WILDCARD = "0.0.0.0";
 
     private AdvertisedAddress() {}
 
@@ -27,17 +27,17 @@ public final class AdvertisedAddress {
      *
      * @throws UsageException listing the addresses if there are several
      */
-    public static String among(List<NetworkLink> links) throws UsageException {
+    public static String fromLinks(List<NetworkLink> links) throws UsageException {
         for (NetworkLink.Kind kind : List.of(NetworkLink.Kind.HARDWARE, NetworkLink.Kind.VIRTUAL)) {
             for (Predicate<InetAddress> family : List.<Predicate<InetAddress>>of(Inet4Address.class::isInstance,
                     address -> !(address instanceof Inet4Address))) {
                 Map<String, String> found = new TreeMap<>();
                 links.stream().filter(link -> link.kind() == kind)
                         .forEach(link -> link.addresses().stream().filter(family)
-                                .forEach(address -> found.put(text(address), link.name())));
+                                .forEach(address -> found.put(format(address), link.name())));
                 if (found.size() > 1) {
                     throw new UsageException("this machine has several addresses, " + found.entrySet().stream()
-                            .map(one -> one.getKey() + " (" + one.getValue() + ")").collect(Collectors.joining(", "))
+                            .map(entry -> entry.getKey() + " (" + entry.getValue() + ")").collect(Collectors.joining(", "))
                             + ": add --advertise with the one at which the other machines reach it");
                 }
                 if (!found.isEmpty()) {
@@ -53,13 +53,13 @@ public final class AdvertisedAddress {
      *
      * @throws UsageException if the value is not a host
      */
-    public static Optional<String> given(String option, Optional<String> value) throws UsageException {
-        if (value.isPresent() && NodeAddress.host(value.get()).isEmpty()) {
+    public static Optional<String> parseHost(String option, Optional<String> value) throws UsageException {
+        if (value.isPresent() && NodeAddress.parseHost(value.get()).isEmpty()) {
             throw new UsageException(
                     option + " " + value.get() + " is no host: give a name or an address without a"
                             + " port, for example 10.0.0.1");
         }
-        return value.flatMap(NodeAddress::host);
+        return value.flatMap(NodeAddress::parseHost);
     }
 
     static boolean isLoopback(String host) {
@@ -75,11 +75,11 @@ public final class AdvertisedAddress {
      * needlessly; otherwise all addresses.
      */
     public static String bindHost(String advertise) {
-        return isLoopback(advertise) ? advertise : EVERYWHERE;
+        return isLoopback(advertise) ? advertise : WILDCARD;
     }
 
     /** Rejects a wildcard or unresolvable host. The manager itself also connects to this host. */
-    public static void requireFound(String host) throws UsageException {
+    public static void requireResolvable(String host) throws UsageException {
         try {
             if (InetAddress.getByName(host).isAnyLocalAddress()) {
                 throw new UsageException(
@@ -95,13 +95,13 @@ public final class AdvertisedAddress {
     /**
      * Picks the address of a joining manager: the local address of its route to the other managers. Sends no packets.
      */
-    public static Optional<String> towards(List<String> managers) {
+    public static Optional<String> fromRouteTo(List<String> managers) {
         for (String manager : managers) {
             Optional<NodeAddress> address = NodeAddress.parse(manager);
             if (address.isPresent()) {
                 try (DatagramSocket socket = new DatagramSocket()) {
-                    socket.connect(address.get().lookUp().getFirst());
-                    return Optional.of(text(socket.getLocalAddress()));
+                    socket.connect(address.get().resolve().getFirst());
+                    return Optional.of(format(socket.getLocalAddress()));
                 } catch (IOException e) {
                     // The next manager may be resolvable and have a route.
                 }
@@ -114,7 +114,7 @@ public final class AdvertisedAddress {
      * Formats an address without its scope, whose interface name differs on other hosts, and with IPv6 zeros
      * compressed.
      */
-    private static String text(InetAddress address) {
+    private static String format(InetAddress address) {
         String text = address.getHostAddress().replaceFirst("%.*", "");
         return address instanceof Inet4Address ? text : text.replaceFirst("(?:(?:^|:)0){2,}(?::|$)", "::");
     }

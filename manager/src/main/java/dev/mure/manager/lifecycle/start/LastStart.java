@@ -24,7 +24,7 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
             Optional.empty(), Optional.empty());
 
     /** Reads the file from a data directory, which need not exist. */
-    public static LastStart in(Path dataDir) throws IOException {
+    public static LastStart read(Path dataDir) throws IOException {
         Path file = dataDir.resolve(FILE);
         return Files.exists(file) ? parse(file) : NONE;
     }
@@ -33,11 +33,11 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
      * Overrides the host and Raft port with the member's Raft address, if the directory has a member, because that
      * address must not change implicitly.
      */
-    public LastStart at(Optional<NodeAddress> raft) {
-        return raft.map(known -> new LastStart(name, Optional.of(known.host()),
+    public LastStart withRaftAddress(Optional<NodeAddress> raft) {
+        return raft.map(address -> new LastStart(name, Optional.of(address.host()),
                 // The manager may have moved since, to an address where the old listen address is unusable.
-                listen.filter(_ -> advertise.isEmpty() || advertise.get().equals(known.host())), grpcPort,
-                Optional.of(known.port()))).orElse(this);
+                listen.filter(_ -> advertise.isEmpty() || advertise.get().equals(address.host())), grpcPort,
+                Optional.of(address.port()))).orElse(this);
     }
 
     public void write(DataDirectory directory) throws IOException {
@@ -50,30 +50,30 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
     }
 
     /** Deletes the file after the node has left, so that a new node in this directory needs its own options. */
-    public static void forget(DataDirectory directory) throws IOException {
+    public static void delete(DataDirectory directory) throws IOException {
         Files.deleteIfExists(directory.resolve(FILE));
     }
 
     private static String line(String option, Optional<?> value) {
-        return value.map(told -> option + "=" + told + "\n").orElse("");
+        return value.map(stored -> option + "=" + stored + "\n").orElse("");
     }
 
     private static LastStart parse(Path file) throws IOException {
-        Map<String, String> told = new HashMap<>();
+        Map<String, String> stored = new HashMap<>();
         for (String line : Files.readAllLines(file)) {
             int equals = line.indexOf('=');
-            told.put(line.substring(0, Math.max(0, equals)), line.substring(equals + 1));
+            stored.put(line.substring(0, Math.max(0, equals)), line.substring(equals + 1));
         }
         try {
-            return new LastStart(value(told, "name"), value(told, "advertise"), value(told, "listen"),
-                    value(told, "grpc-port").map(Integer::valueOf), value(told, "raft-port").map(Integer::valueOf));
+            return new LastStart(value(stored, "name"), value(stored, "advertise"), value(stored, "listen"),
+                    value(stored, "grpc-port").map(Integer::valueOf), value(stored, "raft-port").map(Integer::valueOf));
         } catch (IllegalArgumentException e) {
             throw new IOException(file + " can't be read: delete it, and start this manager with all of its options",
                     e);
         }
     }
 
-    private static Optional<String> value(Map<String, String> told, String option) {
-        return Optional.ofNullable(told.get(option));
+    private static Optional<String> value(Map<String, String> stored, String option) {
+        return Optional.ofNullable(stored.get(option));
     }
 }

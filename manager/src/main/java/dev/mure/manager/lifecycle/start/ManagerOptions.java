@@ -53,7 +53,7 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
      */
     public ServerNames hosts() {
         return ServerNames.of(Stream.concat(certificateNames.stream(),
-                Stream.of(advertise, HostName.ofThisMachine(), "localhost", AdvertisedAddress.LOOPBACK)).toList());
+                Stream.of(advertise, HostName.local(), "localhost", AdvertisedAddress.LOOPBACK)).toList());
     }
 
     public String grpcAddress() {
@@ -90,10 +90,10 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
      * @throws UsageException with one line that gives the problem, the option and the fix
      */
     public void validate() throws UsageException {
-        port("--grpc-port", grpcPort);
-        port("--raft-port", raftPort);
+        validatePort("--grpc-port", grpcPort);
+        validatePort("--raft-port", raftPort);
         if (httpPort.isPresent()) {
-            port("--http-port", httpPort.get());
+            validatePort("--http-port", httpPort.get());
         }
         if (grpcPort == raftPort || httpPort.filter(port -> port == grpcPort || port == raftPort).isPresent()) {
             throw new UsageException("--grpc-port, --raft-port and --http-port must differ");
@@ -131,7 +131,7 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
                     + " times: a certificate takes " + MAX_CERTIFICATE_NAMES);
         }
         for (String host : certificateNames) {
-            if (!ServerNames.isHost(host)) {
+            if (!ServerNames.isValidHost(host)) {
                 throw new UsageException("--certificate-name " + host
                         + " is no host: give a name or an address without a port, for example manager1.example.org");
             }
@@ -143,7 +143,7 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         }
     }
 
-    private static void port(String option, int port) throws UsageException {
+    private static void validatePort(String option, int port) throws UsageException {
         if (port < 1 || port > 65_535) {
             throw new UsageException(option + " " + port + " must be from 1 to 65535");
         }

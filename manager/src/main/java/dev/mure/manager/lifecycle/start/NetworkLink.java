@@ -21,18 +21,18 @@ public record NetworkLink(String name, Kind kind, List<InetAddress> addresses) {
         INNER_BRIDGE
     }
 
-    private static final Path SYSTEM = Path.of("/sys/class/net");
+    private static final Path SYS_CLASS_NET = Path.of("/sys/class/net");
 
     public NetworkLink {
         addresses = List.copyOf(addresses);
     }
 
     /** Returns this host's interfaces, without loopback. */
-    public static List<NetworkLink> ofThisMachine() throws SocketException {
+    public static List<NetworkLink> ofThisHost() throws SocketException {
         return NetworkInterface.networkInterfaces()
                 .filter(NetworkLink::isUp)
-                .map(link -> new NetworkLink(link.getName(), kind(link.getName()),
-                        link.inetAddresses().filter(NetworkLink::isFoundByOthers).toList()))
+                .map(link -> new NetworkLink(link.getName(), classify(link.getName()),
+                        link.inetAddresses().filter(NetworkLink::isRoutable).toList()))
                 .filter(link -> !link.addresses().isEmpty())
                 .toList();
     }
@@ -45,23 +45,23 @@ public record NetworkLink(String name, Kind kind, List<InetAddress> addresses) {
         }
     }
 
-    private static boolean isFoundByOthers(InetAddress address) {
+    private static boolean isRoutable(InetAddress address) {
         return !address.isLoopbackAddress() && !address.isLinkLocalAddress();
     }
 
-    private static Kind kind(String name) {
-        if (isHardware(SYSTEM.resolve(name))) {
+    private static Kind classify(String name) {
+        if (isHardware(SYS_CLASS_NET.resolve(name))) {
             return Kind.HARDWARE;
         }
-        return Files.exists(SYSTEM.resolve(name).resolve("bridge")) ? Kind.INNER_BRIDGE : Kind.VIRTUAL;
+        return Files.exists(SYS_CLASS_NET.resolve(name).resolve("bridge")) ? Kind.INNER_BRIDGE : Kind.VIRTUAL;
     }
 
     private static boolean isHardware(Path link) {
         if (Files.exists(link.resolve("device"))) {
             return true;
         }
-        try (DirectoryStream<Path> below = Files.newDirectoryStream(link, "lower_*")) {
-            for (Path lower : below) {
+        try (DirectoryStream<Path> lowerLinks = Files.newDirectoryStream(link, "lower_*")) {
+            for (Path lower : lowerLinks) {
                 if (isHardware(lower)) {
                     return true;
                 }

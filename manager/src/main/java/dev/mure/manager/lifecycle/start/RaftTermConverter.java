@@ -13,8 +13,8 @@ public final class RaftTermConverter extends ClassicConverter {
     private static volatile LongSupplier term = () -> 0;
 
     /** Sets the source of the term for subsequent log lines. */
-    public static void follow(LongSupplier present) {
-        term = present;
+    public static void setTermSupplier(LongSupplier supplier) {
+        term = supplier;
     }
 
     @Override

@@ -16,9 +16,9 @@ public final class ReadyNotifier {
     private ReadyNotifier() {}
 
     /** Sends the notification. May be called repeatedly. */
-    public static void tell() {
+    public static void notifyReady() {
         try {
-            SystemdNotify.ready();
+            SystemdNotify.notifyReady();
         } catch (IOException e) {
             log.warn("{}", e.getMessage(), e);
         }

@@ -15,8 +15,8 @@ public final class Autolock implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(Autolock.class);
 
-    private static final Duration LOOK = Duration.ofMillis(200);
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     private final StateFeed feed;
     private final DataKeys keys;
@@ -39,14 +39,14 @@ public final class Autolock implements AutoCloseable {
     private void run() {
         try {
             while (true) {
-                Thread.sleep(look() ? LOOK : AFTER_FAILURE);
+                Thread.sleep(reconcile() ? POLL_INTERVAL : RETRY_DELAY);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private boolean look() {
+    private boolean reconcile() {
         ClusterState state = feed.current();
         try {
             if (state.cluster().isPresent()) {

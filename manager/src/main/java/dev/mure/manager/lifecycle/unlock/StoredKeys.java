@@ -22,12 +22,12 @@ public record StoredKeys(DataDirectory directory, RandomGenerator random) {
      * @param unlockKey the unlock key, if one was given
      * @param socket the socket to serve
      */
-    public DataKeys await(String clusterId, Optional<UnlockKey> given, HttpApiServer.Socket socket)
+    public DataKeys await(String clusterId, Optional<UnlockKey> unlockKey, HttpApiServer.Socket socket)
             throws IOException, StartupException, InterruptedException {
         KeyFile file = new KeyFile(directory, random);
-        return given.isEmpty() && file.locked()
+        return unlockKey.isEmpty() && file.isLocked()
                 ? new UnlockServer(socket, file, clusterId).awaitKey()
-                : open(clusterId, given);
+                : open(clusterId, unlockKey);
     }
 
     /**
@@ -36,15 +36,15 @@ public record StoredKeys(DataDirectory directory, RandomGenerator random) {
      * @param unlockKey the unlock key, if one was given
      * @throws StartupException with a one-line message if the unlock key is missing or wrong
      */
-    public DataKeys open(String clusterId, Optional<UnlockKey> given) throws IOException, StartupException {
+    public DataKeys open(String clusterId, Optional<UnlockKey> unlockKey) throws IOException, StartupException {
         KeyFile file = new KeyFile(directory, random);
         try {
-            return file.open(clusterId, given);
+            return file.open(clusterId, unlockKey);
         } catch (LockedException e) {
-            throw new StartupException(Statuses.line(e) + ": give the unlock key with --unlock-key-file or $"
+            throw new StartupException(Statuses.message(e) + ": give the unlock key with --unlock-key-file or $"
                     + UnlockKeyOption.VARIABLE);
         } catch (WrongUnlockKeyException e) {
-            throw new StartupException(Statuses.line(e));
+            throw new StartupException(Statuses.message(e));
         }
     }
 }

@@ -36,11 +36,11 @@ public final class UnlockKeyOption {
                 .map(text -> parse("$" + VARIABLE, text));
     }
 
-    private static UnlockKey parse(String where, String text) {
+    private static UnlockKey parse(String source, String text) {
         try {
             return UnlockKey.parse(text);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(where + ": " + e.getMessage(), e);
+            throw new IllegalArgumentException(source + ": " + e.getMessage(), e);
         }
     }
 }

@@ -32,52 +32,52 @@ final class UnlockServer {
     private static final Logger log = LoggerFactory.getLogger(UnlockServer.class);
 
     /** Time for the response to the unlock request to be sent. */
-    private static final Duration LAST_ANSWER = Duration.ofSeconds(1);
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     private final KeyFile file;
     private final String clusterId;
-    private final CompletableFuture<DataKeys> opened = new CompletableFuture<>();
-    private final InProcessChannel calls;
-    private final HttpApiServer door;
+    private final CompletableFuture<DataKeys> unlocked = new CompletableFuture<>();
+    private final InProcessChannel inProcess;
+    private final HttpApiServer server;
 
     UnlockServer(HttpApiServer.Socket socket, KeyFile file, String clusterId) throws IOException {
         this.file = file;
         this.clusterId = clusterId;
-        calls = new InProcessChannel(List.of(LockedControl.of(this::open)));
-        door = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.USUAL,
-                List.of(new ConnectBridge(calls, _ -> Caller.ON_THIS_MACHINE, HttpTimeouts.USUAL),
-                        new DockerApiHandler(calls, _ -> Caller.ON_THIS_MACHINE, DockerApi.locked(), HttpTimeouts.USUAL),
-                        new HealthHandler(() -> Optional.of(LockedControl.LOCKED))));
+        inProcess = new InProcessChannel(List.of(LockedControl.of(this::unlock)));
+        server = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.DEFAULT,
+                List.of(new ConnectBridge(inProcess, _ -> Caller.LOCAL_OPERATOR, HttpTimeouts.DEFAULT),
+                        new DockerApiHandler(inProcess, _ -> Caller.LOCAL_OPERATOR, DockerApi.locked(), HttpTimeouts.DEFAULT),
+                        new HealthHandler(() -> Optional.of(LockedControl.LOCKED_MESSAGE))));
     }
 
     /** Blocks, without a timeout, until the unlock key is supplied. */
     DataKeys awaitKey() throws IOException, InterruptedException {
-        Thread stop = Thread.ofPlatform().name("stop").unstarted(this::stop);
-        Runtime.getRuntime().addShutdownHook(stop);
-        door.start();
-        ReadyNotifier.tell();
+        Thread shutdownHook = Thread.ofPlatform().name("stop").unstarted(this::stop);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        server.start();
+        ReadyNotifier.notifyReady();
         log.warn("This manager is locked and waits for 'mure swarm unlock'");
         try {
-            return opened.get();
+            return unlocked.get();
         } catch (ExecutionException e) {
             throw new IllegalStateException("nobody fails it", e);
         } finally {
-            boolean stopping = !Runtime.getRuntime().removeShutdownHook(stop);
+            boolean stopping = !Runtime.getRuntime().removeShutdownHook(shutdownHook);
             if (!stopping) {
                 close();
             }
         }
     }
 
-    private void open(UnlockKey key) throws WrongUnlockKeyException, IOException {
+    private void unlock(UnlockKey key) throws WrongUnlockKeyException, IOException {
         DataKeys keys = file.unlock(clusterId, key);
-        opened.complete(keys);
+        unlocked.complete(keys);
         log.info("This manager was unlocked");
     }
 
     private void close() throws InterruptedException {
-        door.stop(LAST_ANSWER);
-        calls.close();
+        server.stop(SHUTDOWN_GRACE);
+        inProcess.close();
     }
 
     /** The shutdown hook: exits with status 0, because the stop is planned. */

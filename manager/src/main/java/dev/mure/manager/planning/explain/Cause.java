@@ -16,40 +16,40 @@ import java.util.Optional;
 /** The reason why an object is not in its desired state, with all data needed to describe the problem. */
 sealed interface Cause {
 
-    ProblemKind trouble();
+    ProblemKind problem();
 
     /**
      * The cluster has no leader, so no decisions can be made.
      *
      * @param message the message that a rejected request would receive
      */
-    record Leaderless(ProblemKind trouble, String words) implements Cause {}
+    record Leaderless(ProblemKind problem, String message) implements Cause {}
 
     /**
      * The cluster's root certificate is expired or not yet valid.
      *
      * @param validity the certificate's validity period
      */
-    record RootOutOfTime(String dates) implements Cause {
+    record RootNotValid(String validity) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.ROOT_OUT_OF_TIME;
         }
     }
 
     /** A manager does not respond, and the others continue without it. */
-    record SilentManager(Node node, Instant since) implements Cause {
+    record UnreachableManager(Node node, Instant since) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.MANAGER_SILENT;
         }
     }
 
     /** A node accepts no new tasks. */
-    record ClosedNode(Node node, NodeUnavailability why) implements Cause {
+    record UnavailableNode(Node node, NodeUnavailability reason) implements Cause {
         @Override
-        public ProblemKind trouble() {
-            return switch (why.kind()) {
+        public ProblemKind problem() {
+            return switch (reason.kind()) {
                 case DOWN -> ProblemKind.NODE_DOWN;
                 case ENGINE -> ProblemKind.ENGINE_TROUBLE;
                 case DRAINED, PAUSED -> ProblemKind.NODES_NOT_IN_USE;
@@ -58,9 +58,9 @@ sealed interface Cause {
     }
 
     /** A drained node still has tasks. */
-    record Draining(Node node, List<Staying> tasks) implements Cause {
+    record Draining(Node node, List<RemainingTask> tasks) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.NODE_DRAINING;
         }
     }
@@ -70,16 +70,16 @@ sealed interface Cause {
      *
      * @param blockedBy the problem that blocks the eviction; empty if the eviction merely takes time
      */
-    record Staying(Task task, String why, Optional<Cause> behind) {}
+    record RemainingTask(Task task, String reason, Optional<Cause> blockedBy) {}
 
     /**
      * A route on a host captures traffic that is destined for overlay networks on other nodes.
      *
      * @param networks the names of the affected networks; empty if only the mesh addresses of the nodes are affected
      */
-    record Detour(Node node, MachineRange way, List<String> networks) implements Cause {
+    record ConflictingRoute(Node node, MachineRange route, List<String> networks) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.NETWORK_CUT_OFF;
         }
     }
@@ -91,7 +91,7 @@ sealed interface Cause {
      */
     record OutdatedNetwork(Node node, String network, List<Task> tasks) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.NETWORK_OUTDATED;
         }
     }
@@ -99,22 +99,22 @@ sealed interface Cause {
     /** A service fails repeatedly on a node. */
     record AvoidedNode(Node node, Service service, Task failed) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.NODE_AVOIDED;
         }
     }
 
     /** A task is waiting for a node. */
-    record Unplaced(ProblemKind trouble, Task task, List<RejectedNode> refusing) implements Cause {}
+    record Unschedulable(ProblemKind problem, Task task, List<RejectedNode> rejectedNodes) implements Cause {}
 
     /**
      * A task is waiting for the node that holds its data.
      *
      * @param holder that node; empty if it was removed
      */
-    record DataAway(Task task, Optional<Node> holder) implements Cause {
+    record DataUnavailable(Task task, Optional<Node> holder) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.DATA_ELSEWHERE;
         }
     }
@@ -122,15 +122,15 @@ sealed interface Cause {
     /** A task waits on its node until a task of a removed service has stopped using the same data. */
     record DataInUse(Task task, RemovalFence.Blocker blocker) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.DATA_IN_USE;
         }
     }
 
     /** A task is on a node that is down and cannot be replaced. */
-    record NodeAway(Task task) implements Cause {
+    record NodeDown(Task task) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.NODE_DOWN;
         }
     }
@@ -141,45 +141,45 @@ sealed interface Cause {
      * @param consecutiveRestarts the number of restarts since a task last ran stably
      * @param nextRetryMillis the state time of the next attempt; 0 if the attempt is in progress
      */
-    record Failed(ProblemKind trouble, Task task, int inARow, long nextMillis) implements Cause {}
+    record Failed(ProblemKind problem, Task task, int consecutiveRestarts, long nextRetryMillis) implements Cause {}
 
     /** A slot's task has terminated and is not restarted. */
-    record GivenUp(Task task) implements Cause {
+    record NotRestarted(Task task) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.NOT_RESTARTED;
         }
     }
 
     /** A task takes a long time to start. */
-    record Slow(Task task) implements Cause {
+    record SlowStart(Task task) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.START_SLOW;
         }
     }
 
     /** A rollout is paused or was rolled back. */
-    record Stopped(ProblemKind trouble, Service service, Rollout rollout) implements Cause {}
+    record RolloutStopped(ProblemKind problem, Service service, Rollout rollout) implements Cause {}
 
     /** The latest deployment of a stack is in progress, or has failed. */
-    record Deployment(ProblemKind trouble, String stack, StackRollout rollout) implements Cause {}
+    record Deployment(ProblemKind problem, String stack, StackRollout rollout) implements Cause {}
 
     /** A published port is unreachable on some nodes. */
-    record ClosedPort(Service service, ClosedPorts.Closed port) implements Cause {
+    record ClosedPort(Service service, ClosedPorts.PortProblem port) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.PORT_TAKEN_BY_OTHERS;
         }
     }
 
     /** A global service has no eligible node. */
-    record Nowhere(ProblemKind trouble, Service service, String why) implements Cause {}
+    record NoEligibleNodes(ProblemKind problem, Service service, String reason) implements Cause {}
 
     /** A removed service still has tasks. */
-    record Remains(Service service, List<Task> tasks) implements Cause {
+    record RemovalPending(Service service, List<Task> tasks) implements Cause {
         @Override
-        public ProblemKind trouble() {
+        public ProblemKind problem() {
             return ProblemKind.REMOVAL_HELD_UP;
         }
     }

@@ -20,42 +20,42 @@ import java.util.stream.Collectors;
  */
 public final class ClosedPorts {
 
-    private static final int MOST_NAMES = 3;
+    private static final int MAX_NAMES = 3;
 
     /** A node on which the port could not be opened, and the reason. */
-    record At(Node node, String reason) {}
+    record NodeFailure(Node node, String reason) {}
 
     /**
      * An unreachable published port of a service.
      *
      * @param nodes the affected nodes; empty if no node has the port's bind address
      */
-    record Closed(IngressPort port, List<At> nodes) {
+    record PortProblem(IngressPort port, List<NodeFailure> nodes) {
 
         /** Returns, for example, {@code port 8080 does not answer on n1: python3 (process 4711) has it}. */
-        String words() {
+        String describe() {
             if (nodes.isEmpty()) {
-                return "port " + number(port) + " does not answer: it is bound to " + port.getOnlyAt()
+                return "port " + formatPort(port) + " does not answer: it is bound to " + port.getOnlyAt()
                         + ", which no ready node has";
             }
-            List<String> names = nodes.stream().limit(MOST_NAMES).map(at -> at.node.getName()).toList();
-            return "port " + number(port) + " does not answer on " + String.join(", ", names)
-                    + (nodes.size() > MOST_NAMES ? " and " + (nodes.size() - MOST_NAMES) + " more nodes" : "")
+            List<String> names = nodes.stream().limit(MAX_NAMES).map(failure -> failure.node.getName()).toList();
+            return "port " + formatPort(port) + " does not answer on " + String.join(", ", names)
+                    + (nodes.size() > MAX_NAMES ? " and " + (nodes.size() - MAX_NAMES) + " more nodes" : "")
                     + ": " + nodes.getFirst().reason;
         }
     }
 
     private ClosedPorts() {}
 
-    static String number(IngressPort port) {
-        HostPort onNodes = HostPort.of(port);
-        return onNodes.number() + (onNodes.protocol() == PortConfig.Protocol.UDP ? "/udp" : "");
+    static String formatPort(IngressPort port) {
+        HostPort hostPort = HostPort.of(port);
+        return hostPort.number() + (hostPort.protocol() == PortConfig.Protocol.UDP ? "/udp" : "");
     }
 
-    static List<Closed> of(ClusterState state, Service service) {
+    static List<PortProblem> of(ClusterState state, Service service) {
         return service.getEndpoint().getPortsList()
                 .stream()
-                .map(port -> new Closed(port, nodes(state, port)))
+                .map(port -> new PortProblem(port, nodes(state, port)))
                 .filter(closed -> !closed.nodes.isEmpty() || lacksAddress(state, closed.port))
                 .toList();
     }
@@ -64,28 +64,28 @@ public final class ClosedPorts {
         if (port.getOnlyAt().isEmpty()) {
             return false;
         }
-        List<Node> ready = ready(state);
+        List<Node> ready = readyNodes(state);
         return !ready.isEmpty() && ready.stream()
                 .allMatch(node -> node.getDescription().getMissingPortAddressesList().contains(port.getOnlyAt()));
     }
 
-    private static List<Node> ready(ClusterState state) {
+    private static List<Node> readyNodes(ClusterState state) {
         return state.nodes().stream().filter(node -> node.getState() == NodeState.NODE_STATE_READY).toList();
     }
 
-    private static List<At> nodes(ClusterState state, IngressPort port) {
-        List<Node> ready = ready(state);
-        List<Node> closed = ready.stream().filter(node -> closed(node, port).isPresent()).toList();
+    private static List<NodeFailure> nodes(ClusterState state, IngressPort port) {
+        List<Node> ready = readyNodes(state);
+        List<Node> closed = ready.stream().filter(node -> findClosed(node, port).isPresent()).toList();
         if (closed.isEmpty()) {
             return List.of();
         }
         // If several agents share a host, the first one binds the port and serves it for all of them.
-        Map<String, List<Node>> machines = ready.stream().collect(Collectors.groupingBy(ClosedPorts::machine));
+        Map<String, List<Node>> nodesByHost = ready.stream().collect(Collectors.groupingBy(ClosedPorts::host));
         return closed.stream()
-                .filter(node -> machine(node).isEmpty()
-                        || !answers(machines.getOrDefault(machine(node), List.of()), port))
-                .map(node -> new At(node, reason(closed(node, port).orElseThrow())))
-                .sorted(Comparator.comparing(at -> at.node.getName()))
+                .filter(node -> host(node).isEmpty()
+                        || !isServedByHost(nodesByHost.getOrDefault(host(node), List.of()), port))
+                .map(node -> new NodeFailure(node, reason(findClosed(node, port).orElseThrow())))
+                .sorted(Comparator.comparing(failure -> failure.node.getName()))
                 .toList();
     }
 
@@ -93,33 +93,33 @@ public final class ClosedPorts {
      * True if the agents of one host together serve the port. A UDP port is bound per address, so each agent may hold
      * only some of the addresses.
      */
-    private static boolean answers(List<Node> agents, IngressPort port) {
-        List<ClosedPort> closed = agents.stream().flatMap(node -> closed(node, port).stream()).toList();
-        List<ClosedPort> partly = closed.stream().filter(one -> one.getAddressesCount() > 0).toList();
-        return closed.size() < agents.size() || (!partly.isEmpty() && partly.getFirst().getAddressesList().stream()
-                .noneMatch(address -> partly.stream().allMatch(one -> one.getAddressesList().contains(address))));
+    private static boolean isServedByHost(List<Node> agents, IngressPort port) {
+        List<ClosedPort> closed = agents.stream().flatMap(node -> findClosed(node, port).stream()).toList();
+        List<ClosedPort> partlyClosed = closed.stream().filter(entry -> entry.getAddressesCount() > 0).toList();
+        return closed.size() < agents.size() || (!partlyClosed.isEmpty() && partlyClosed.getFirst().getAddressesList().stream()
+                .noneMatch(address -> partlyClosed.stream().allMatch(entry -> entry.getAddressesList().contains(address))));
     }
 
     private static String reason(ClosedPort closed) {
         return closed.getReason() + (closed.getAddressesCount() == 1 ? " at " + closed.getAddresses(0) : "");
     }
 
-    private static Optional<ClosedPort> closed(Node node, IngressPort port) {
-        return node.getDescription().getClosedPortsList().stream().filter(closed -> isOf(closed, port)).findFirst();
+    private static Optional<ClosedPort> findClosed(Node node, IngressPort port) {
+        return node.getDescription().getClosedPortsList().stream().filter(closed -> matches(closed, port)).findFirst();
     }
 
     /** Returns the node's traffic address without the port; empty if the node has none. */
-    private static String machine(Node node) {
+    private static String host(Node node) {
         String address = node.getDescription().getTrafficAddress();
         return address.substring(0, Math.max(0, address.lastIndexOf(':')));
     }
 
-    private static boolean isOf(ClosedPort closed, IngressPort port) {
+    private static boolean matches(ClosedPort closed, IngressPort port) {
         return new HostPort(closed.getProtocol(), closed.getNumber()).equals(HostPort.of(port));
     }
 
     /** Describes all unreachable ports of a service in one line; empty if there are none. */
-    public static String words(ClusterState state, Service service) {
-        return of(state, service).stream().map(Closed::words).collect(Collectors.joining("; "));
+    public static String describe(ClusterState state, Service service) {
+        return of(state, service).stream().map(PortProblem::describe).collect(Collectors.joining("; "));
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.explain.Remediation.Step;
+import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
@@ -15,15 +15,15 @@ final class DeploymentCauses {
     /** Returns empty for a deployment that completed or that a user rolled back. */
     static Optional<Cause> of(NamedObject stack) {
         StackRollout rollout = stack.getStack().getRollout();
-        Optional<ProblemKind> trouble = switch (rollout.getState()) {
+        Optional<ProblemKind> problem = switch (rollout.getState()) {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> Optional.of(ProblemKind.DEPLOYMENT_RUNNING);
             case ROLLOUT_STATE_ROLLBACK_PAUSED -> Optional.of(ProblemKind.DEPLOYMENT_ROLLBACK_FAILED);
             case ROLLOUT_STATE_ROLLBACK_COMPLETED ->
                     Optional.of(ProblemKind.DEPLOYMENT_ROLLED_BACK).filter(_ -> !rollout.getFailedService().isEmpty());
             default -> Optional.empty();
         };
-        return trouble.filter(_ -> !stack.getStack().getRemoved())
-                .map(found -> new Cause.Deployment(found, stack.getName(), rollout));
+        return problem.filter(_ -> !stack.getStack().getRemoved())
+                .map(kind -> new Cause.Deployment(kind, stack.getName(), rollout));
     }
 
     static String summary(Cause.Deployment deployment) {
@@ -49,14 +49,14 @@ final class DeploymentCauses {
                 .toList();
     }
 
-    static Step nextStep(Cause.Deployment deployment) {
+    static Advice advice(Cause.Deployment deployment) {
         String stack = deployment.stack();
-        return switch (deployment.trouble()) {
-            case DEPLOYMENT_ROLLED_BACK -> new Step("fix " + deployment.rollout().getFailedService()
+        return switch (deployment.problem()) {
+            case DEPLOYMENT_ROLLED_BACK -> new Advice("fix " + deployment.rollout().getFailedService()
                     + ", then deploy again", "mure stack deploy -c FILE " + stack);
             case DEPLOYMENT_ROLLBACK_FAILED ->
-                    new Step("fix what blocks the rollback, then retry it", "mure stack rollback " + stack);
-            default -> new Step("wait; this shows the progress", "mure stack services " + stack);
+                    new Advice("fix what blocks the rollback, then retry it", "mure stack rollback " + stack);
+            default -> new Advice("wait; this shows the progress", "mure stack services " + stack);
         };
     }
 }

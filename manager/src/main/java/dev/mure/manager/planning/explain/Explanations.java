@@ -28,10 +28,10 @@ public final class Explanations {
 
     private final ClusterState state;
     private final ManagerObservations managers;
-    private final SlotCauses slots;
-    private final NodeCauses nodes;
-    private final ServiceCauses services;
-    private final FindingText wording;
+    private final SlotCauses slotCauses;
+    private final NodeCauses nodeCauses;
+    private final ServiceCauses serviceCauses;
+    private final FindingText findingText;
 
     /**
      * Creates the explanations for one snapshot of the state.
@@ -41,10 +41,10 @@ public final class Explanations {
     public Explanations(ClusterState state, long nowMillis, ManagerObservations managers) {
         this.state = state;
         this.managers = managers;
-        this.slots = new SlotCauses(state, nowMillis);
-        this.nodes = new NodeCauses(state, nowMillis, managers, slots);
-        this.services = new ServiceCauses(state, nowMillis);
-        this.wording = new FindingText(state, nowMillis, new RootCauses(state, managers));
+        this.slotCauses = new SlotCauses(state, nowMillis);
+        this.nodeCauses = new NodeCauses(state, nowMillis, managers, slotCauses);
+        this.serviceCauses = new ServiceCauses(state, nowMillis);
+        this.findingText = new FindingText(state, nowMillis, new RootCauses(state, managers));
     }
 
     /**
@@ -52,23 +52,23 @@ public final class Explanations {
      * services by name.
      */
     public List<Explanation> all() {
-        List<Finding> found = new ArrayList<>(cluster());
-        state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(found::addAll);
+        List<Finding> findings = new ArrayList<>(findClusterWide());
+        state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(findings::addAll);
         state.services().stream().sorted(Comparator.comparing(Service::getName))
                 .flatMap(service -> find(service).stream())
                 // The node is already reported, together with the tasks that wait for it.
-                .filter(finding -> !(finding.cause() instanceof Cause.NodeAway))
-                .forEach(found::add);
-        return worded(found);
+                .filter(finding -> !(finding.cause() instanceof Cause.NodeDown))
+                .forEach(findings::add);
+        return render(findings);
     }
 
     /** Explains cluster-wide problems of the managers, such as a missing leader, which blocks all decisions. */
     public List<Explanation> ofCluster() {
-        return worded(cluster());
+        return render(findClusterWide());
     }
 
     public List<Explanation> of(Service service) {
-        return worded(find(service));
+        return render(find(service));
     }
 
     /**
@@ -77,14 +77,14 @@ public final class Explanations {
      * @param stack empty if only Docker's client deployed it
      */
     public List<Explanation> ofStack(Optional<NamedObject> stack, List<Service> members) {
-        Stream<Finding> deployment = stack.stream().flatMap(one -> DeploymentCauses.of(one).stream()
-                .map(cause -> new Finding(Subject.STACK, one.getId(), one.getName(), cause)));
-        return worded(Stream.concat(deployment, members.stream().flatMap(member -> find(member).stream())).toList());
+        Stream<Finding> deployment = stack.stream().flatMap(object -> DeploymentCauses.of(object).stream()
+                .map(cause -> new Finding(Subject.STACK, object.getId(), object.getName(), cause)));
+        return render(Stream.concat(deployment, members.stream().flatMap(member -> find(member).stream())).toList());
     }
 
     /** Explains only the node itself, not its tasks. */
-    public List<Explanation> ofItself(Node node) {
-        return worded(find(node));
+    public List<Explanation> ofNodeOnly(Node node) {
+        return render(find(node));
     }
 
     /**
@@ -92,41 +92,41 @@ public final class Explanations {
      * to a user who inspects this one node.
      */
     public List<Explanation> of(Node node) {
-        List<Finding> found = new ArrayList<>(find(node));
-        if (found.isEmpty() && node.hasDescription()) {
-            NodeUnavailability.of(node).ifPresent(why -> found.add(about(node, new Cause.ClosedNode(node, why))));
+        List<Finding> findings = new ArrayList<>(find(node));
+        if (findings.isEmpty() && node.hasDescription()) {
+            NodeUnavailability.of(node).ifPresent(reason -> findings.add(nodeFinding(node, new Cause.UnavailableNode(node, reason))));
         }
         for (Service service : state.services()) {
-            nodes.avoidedBy(service)
+            nodeCauses.avoidedBy(service)
                     .stream()
                     .filter(avoided -> avoided.node().getId().equals(node.getId()))
-                    .forEach(avoided -> found.add(about(node, avoided)));
-            closedPorts(service).stream().filter(finding -> isClosedOn(node, finding.cause())).forEach(found::add);
+                    .forEach(avoided -> findings.add(nodeFinding(node, avoided)));
+            closedPorts(service).stream().filter(finding -> isClosedOn(node, finding.cause())).forEach(findings::add);
         }
         state.tasksOnNode(node.getId())
                 .stream()
-                .filter(TaskStates::wanted)
+                .filter(TaskStates::isDesired)
                 .flatMap(task -> find(slotOf(task)).stream())
-                .filter(finding -> !(finding.cause() instanceof Cause.NodeAway))
-                .forEach(found::add);
-        return worded(found);
+                .filter(finding -> !(finding.cause() instanceof Cause.NodeDown))
+                .forEach(findings::add);
+        return render(findings);
     }
 
     /** Explains the slot that the task belongs to, because an older task of the slot is only history. */
     public List<Explanation> of(Task task) {
-        return worded(find(slotOf(task)).stream().toList());
+        return render(find(slotOf(task)).stream().toList());
     }
 
-    private List<Explanation> worded(List<Finding> findings) {
-        return findings.stream().sorted(Comparator.comparing(Finding::urgency)).map(wording::of).toList();
+    private List<Explanation> render(List<Finding> findings) {
+        return findings.stream().sorted(Comparator.comparing(Finding::urgency)).map(findingText::render).toList();
     }
 
-    private List<Finding> cluster() {
+    private List<Finding> findClusterWide() {
         Optional<Cause> leaderless = managers.quorumLost()
-                .<Cause>map(who -> new Cause.Leaderless(ProblemKind.QUORUM_LOST, who))
+                .<Cause>map(message -> new Cause.Leaderless(ProblemKind.QUORUM_LOST, message))
                 .or(() -> managers.leaderlessSince()
                         .map(since -> new Cause.Leaderless(ProblemKind.NO_LEADER, "no manager leads since " + since)));
-        Optional<Cause> root = managers.rootDates().map(Cause.RootOutOfTime::new);
+        Optional<Cause> root = managers.invalidRootDates().map(Cause.RootNotValid::new);
         return Stream.of(leaderless, root)
                 .flatMap(Optional::stream)
                 .map(cause -> new Finding(Subject.CLUSTER, "", "cluster", cause))
@@ -134,34 +134,34 @@ public final class Explanations {
     }
 
     private List<Finding> find(Node node) {
-        return nodes.of(node).stream().map(cause -> about(node, cause)).toList();
+        return nodeCauses.of(node).stream().map(cause -> nodeFinding(node, cause)).toList();
     }
 
     private static boolean isClosedOn(Node node, Cause cause) {
         return cause instanceof Cause.ClosedPort(Service _, var port)
-                && port.nodes().stream().anyMatch(at -> at.node().getId().equals(node.getId()));
+                && port.nodes().stream().anyMatch(failure -> failure.node().getId().equals(node.getId()));
     }
 
-    private static Finding about(Node node, Cause cause) {
+    private static Finding nodeFinding(Node node, Cause cause) {
         return new Finding(Subject.NODE, node.getId(), node.getName(), cause);
     }
 
     private List<Finding> find(Service service) {
-        List<Finding> found = new ArrayList<>();
-        Optional<Cause> whole = services.of(service);
-        whole.ifPresent(cause -> found.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
+        List<Finding> findings = new ArrayList<>();
+        Optional<Cause> serviceCause = serviceCauses.of(service);
+        serviceCause.ifPresent(cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
         if (service.getRemoved()) {
-            return found;
+            return findings;
         }
-        found.addAll(alikeTogether(Slot.existingOf(state, service.getId())
+        findings.addAll(mergeSimilar(Slot.existingOf(state, service.getId())
                 .stream()
                 .flatMap(slot -> find(slot).stream())
-                .filter(finding -> whole.filter(cause -> tells(cause, finding.cause())).isEmpty())));
-        found.addAll(closedPorts(service));
-        if (found.isEmpty()) {
-            nodes.avoidedBy(service).forEach(avoided -> found.add(about(avoided.node(), avoided)));
+                .filter(finding -> serviceCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())));
+        findings.addAll(closedPorts(service));
+        if (findings.isEmpty()) {
+            nodeCauses.avoidedBy(service).forEach(avoided -> findings.add(nodeFinding(avoided.node(), avoided)));
         }
-        return found;
+        return findings;
     }
 
     private List<Finding> closedPorts(Service service) {
@@ -173,7 +173,7 @@ public final class Explanations {
     }
 
     private Optional<Finding> find(Slot slot) {
-        return slots.of(slot).map(cause -> {
+        return slotCauses.of(slot).map(cause -> {
             Task task = slot.tasks().getLast();
             return new Finding(Subject.TASK, task.getId(), SlotName.of(state, task), cause,
                     Urgencies.of(state, slot, cause), List.of());
@@ -185,8 +185,8 @@ public final class Explanations {
     }
 
     /** True if the paused update or its rollback already reports the slot's failure. */
-    private static boolean tells(Cause whole, Cause ofSlot) {
-        return whole instanceof Cause.Stopped stopped && ofSlot instanceof Cause.Failed failed
+    private static boolean alreadyExplains(Cause serviceCause, Cause slotCause) {
+        return serviceCause instanceof Cause.RolloutStopped stopped && slotCause instanceof Cause.Failed failed
                 && stopped.rollout().getFailure().getError().equals(failed.task().getStatus().getError());
     }
 
@@ -194,24 +194,24 @@ public final class Explanations {
      * Merges findings of the same problem, which hundreds of slots may share. The first slot is reported, with the
      * names of the others.
      */
-    private static List<Finding> alikeTogether(Stream<Finding> findings) {
-        Map<String, List<Finding>> byTrouble = findings.collect(Collectors.groupingBy(
-                finding -> finding.cause().trouble() + words(finding.cause()), LinkedHashMap::new,
+    private static List<Finding> mergeSimilar(Stream<Finding> findings) {
+        Map<String, List<Finding>> byProblem = findings.collect(Collectors.groupingBy(
+                finding -> finding.cause().problem() + errorOf(finding.cause()), LinkedHashMap::new,
                 Collectors.toList()));
-        return byTrouble.values().stream().map(alike -> {
-            Finding first = alike.getFirst();
+        return byProblem.values().stream().map(similar -> {
+            Finding first = similar.getFirst();
             return new Finding(first.subject(), first.id(), first.name(), first.cause(),
-                    alike.stream().map(Finding::urgency).min(Comparator.naturalOrder()).orElseThrow(),
-                    alike.stream().skip(1).map(Finding::name).toList());
+                    similar.stream().map(Finding::urgency).min(Comparator.naturalOrder()).orElseThrow(),
+                    similar.stream().skip(1).map(Finding::name).toList());
         }).toList();
     }
 
-    private static String words(Cause cause) {
+    private static String errorOf(Cause cause) {
         return switch (cause) {
-            case Cause.Unplaced unplaced -> unplaced.task().getStatus().getError();
-            case Cause.DataAway away -> away.task().getStatus().getError();
+            case Cause.Unschedulable unschedulable -> unschedulable.task().getStatus().getError();
+            case Cause.DataUnavailable unavailable -> unavailable.task().getStatus().getError();
             case Cause.Failed failed -> failed.task().getStatus().getError();
-            case Cause.GivenUp over -> over.task().getStatus().getError();
+            case Cause.NotRestarted notRestarted -> notRestarted.task().getStatus().getError();
             default -> "";
         };
     }

@@ -13,12 +13,12 @@ import java.util.regex.Pattern;
  */
 final class FailureClassifier {
 
-    private static final int KILLED = 128 + 9;
+    private static final int SIGKILL_EXIT_CODE = 128 + 9;
 
     /** Maps an error pattern to a problem. The first matching rule wins. */
-    private record Rule(Pattern words, ProblemKind trouble) {
-        Rule(String words, ProblemKind trouble) {
-            this(Pattern.compile(words), trouble);
+    private record Rule(Pattern pattern, ProblemKind problem) {
+        Rule(String pattern, ProblemKind problem) {
+            this(Pattern.compile(pattern), problem);
         }
     }
 
@@ -30,7 +30,7 @@ final class FailureClassifier {
             new Rule("^registry \\S+ is busy", ProblemKind.REGISTRY_BUSY),
             new Rule("^registry \\S+ (is out of reach|does not answer)", ProblemKind.REGISTRY_UNREACHABLE),
             new Rule("^task: unhealthy container", ProblemKind.UNHEALTHY),
-            new Rule("non-zero exit \\(" + KILLED + "\\): out of memory", ProblemKind.OUT_OF_MEMORY),
+            new Rule("non-zero exit \\(" + SIGKILL_EXIT_CODE + "\\): out of memory", ProblemKind.OUT_OF_MEMORY),
             new Rule("no space left|disk quota", ProblemKind.DISK_FULL),
             new Rule("^(secret|config) \\S+ was removed", ProblemKind.FILE_MISSING),
             new Rule("^volume \\S+ is there with ", ProblemKind.VOLUME_DIFFERS),
@@ -53,11 +53,11 @@ final class FailureClassifier {
 
     private FailureClassifier() {}
 
-    static ProblemKind of(Task failed) {
+    static ProblemKind classify(Task failed) {
         String error = failed.getStatus().getError().toLowerCase(Locale.ROOT);
         for (Rule rule : RULES) {
-            if (rule.words.matcher(error).find()) {
-                return rule.trouble;
+            if (rule.pattern.matcher(error).find()) {
+                return rule.problem;
             }
         }
         if (failed.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE) {
@@ -66,8 +66,8 @@ final class FailureClassifier {
         if (failed.getStatus().getLastOutputList().stream().anyMatch(SHM_FULL.asPredicate())) {
             return ProblemKind.SHM_FULL;
         }
-        if (failed.getStatus().getContainer().getExitCode() == KILLED
-                || error.contains("non-zero exit (" + KILLED + ")")) {
+        if (failed.getStatus().getContainer().getExitCode() == SIGKILL_EXIT_CODE
+                || error.contains("non-zero exit (" + SIGKILL_EXIT_CODE + ")")) {
             return ProblemKind.PROGRAM_KILLED;
         }
         return error.contains("non-zero exit") || failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE

@@ -35,125 +35,125 @@ import java.util.stream.Stream;
 final class FindingText {
 
     /** Limits the details so that one explanation fits on a screen. */
-    private static final int MOST_DETAILS = 6;
+    private static final int MAX_DETAILS = 6;
 
     private final ClusterState state;
     private final long nowMillis;
-    private final TaskProblem troubles;
-    private final Remediation steps;
-    private final RootCauses origins;
+    private final TaskProblem taskProblems;
+    private final Remediation remediation;
+    private final RootCauses rootCauses;
 
-    FindingText(ClusterState state, long nowMillis, RootCauses origins) {
+    FindingText(ClusterState state, long nowMillis, RootCauses rootCauses) {
         this.state = state;
         this.nowMillis = nowMillis;
-        this.troubles = new TaskProblem(state);
-        this.steps = new Remediation(state);
-        this.origins = origins;
+        this.taskProblems = new TaskProblem(state);
+        this.remediation = new Remediation(state);
+        this.rootCauses = rootCauses;
     }
 
-    Explanation of(Finding finding) {
+    Explanation render(Finding finding) {
         Cause cause = finding.cause();
-        Remediation.Step step = steps.of(cause);
-        Explanation.Builder words = Explanation.newBuilder()
+        Remediation.Advice advice = remediation.advise(cause);
+        Explanation.Builder description = Explanation.newBuilder()
                 .setSubject(finding.subject())
                 .setId(finding.id())
                 .setName(finding.name())
                 .addAllOthers(finding.others())
-                .setCause(cause.trouble().code())
+                .setCause(cause.problem().code())
                 .setSummary(summary(cause))
-                .addAllDetails(shortened(details(cause)))
+                .addAllDetails(truncate(details(cause)))
                 .addAllLastOutput(lastOutput(cause))
-                .setStep(step.words())
-                .setCommand(step.command())
+                .setStep(advice.text())
+                .setCommand(advice.command())
                 .setUrgency(finding.urgency())
-                .addAllFollowsFrom(origins.of(cause));
-        origins.since(cause).ifPresent(words::setSince);
-        step.action().ifPresent(words::setAction);
-        if (cause instanceof Cause.Failed failed && failed.nextMillis() > nowMillis) {
-            words.setNextTry(Durations.fromMillis(failed.nextMillis() - nowMillis));
+                .addAllFollowsFrom(rootCauses.of(cause));
+        rootCauses.since(cause).ifPresent(description::setSince);
+        advice.action().ifPresent(description::setAction);
+        if (cause instanceof Cause.Failed failed && failed.nextRetryMillis() > nowMillis) {
+            description.setNextTry(Durations.fromMillis(failed.nextRetryMillis() - nowMillis));
         }
-        return words.build();
+        return description.build();
     }
 
     private String summary(Cause cause) {
         return switch (cause) {
-            case Cause.Leaderless(ProblemKind _, String words) -> words;
-            case Cause.RootOutOfTime(String dates) -> "its root certificate is good from " + dates
+            case Cause.Leaderless(ProblemKind _, String description) -> description;
+            case Cause.RootNotValid(String validity) -> "its root certificate is good from " + validity
                     + " and not now: a clock was wrong when it was made";
-            case Cause.SilentManager(Node _, var since) ->
+            case Cause.UnreachableManager(Node _, var since) ->
                     "its manager does not answer since " + since.truncatedTo(ChronoUnit.SECONDS);
-            case Cause.ClosedNode(Node _, NodeUnavailability why) -> why.words();
+            case Cause.UnavailableNode(Node _, NodeUnavailability reason) -> reason.description();
             case Cause.Draining(Node _, var tasks) ->
                     "drained, and " + tasks.size() + (tasks.size() == 1 ? " task is" : " tasks are") + " still there";
-            case Cause.Detour(Node _, var way, var networks) -> way.getSubnet() + " (" + way.getInterface()
+            case Cause.ConflictingRoute(Node _, var route, var networks) -> route.getSubnet() + " (" + route.getInterface()
                     + ") takes what is meant for other nodes"
                     + (networks.isEmpty() ? "" : " in " + namesOf("network", networks));
             case Cause.OutdatedNetwork(Node _, String network, var _) -> "network " + network
                     + " has to be made anew, as soon as nothing is in it: its container engine closes it to other nodes";
             case Cause.AvoidedNode(Node _, var service, Task _) ->
                     "avoided by " + service.getName() + " for a while: it fails there again and again";
-            case Cause.Unplaced(ProblemKind _, Task task, var _) -> task.getStatus().getError();
-            case Cause.DataAway(Task task, var _) -> task.getStatus().getError();
-            case Cause.DataInUse(Task task, var _) -> troubles.waitsForData(task).orElseThrow();
-            case Cause.NodeAway(Task task) -> troubles.of(task);
-            case Cause.Failed(ProblemKind _, Task task, int inARow, long _) -> TaskProblem.end(task).isEmpty()
-                    ? task.getStatus().getError().isEmpty() ? TaskProblem.FORGOTTEN : task.getStatus().getError()
-                    : TaskProblem.end(task) + repeats(task, inARow);
-            case Cause.GivenUp(Task task) -> troubles.of(task);
-            case Cause.Slow(Task task) -> doing(task) + " on " + nodeName(task.getNodeId()) + " for " + since(task);
-            case Cause.Stopped(ProblemKind trouble, var _, var rollout) -> trouble == ProblemKind.ROLLED_BACK
+            case Cause.Unschedulable(ProblemKind _, Task task, var _) -> task.getStatus().getError();
+            case Cause.DataUnavailable(Task task, var _) -> task.getStatus().getError();
+            case Cause.DataInUse(Task task, var _) -> taskProblems.dataWaitReason(task).orElseThrow();
+            case Cause.NodeDown(Task task) -> taskProblems.describe(task);
+            case Cause.Failed(ProblemKind _, Task task, int consecutiveRestarts, long _) -> TaskProblem.describeExit(task).isEmpty()
+                    ? task.getStatus().getError().isEmpty() ? TaskProblem.PREDECESSOR_PRUNED : task.getStatus().getError()
+                    : TaskProblem.describeExit(task) + repeatSuffix(task, consecutiveRestarts);
+            case Cause.NotRestarted(Task task) -> taskProblems.describe(task);
+            case Cause.SlowStart(Task task) -> startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
+            case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> problem == ProblemKind.ROLLED_BACK
                     ? "rolled back to revision " + rollout.getToRevision() + ": revision " + rollout.getFromRevision()
                             + " failed: " + rollout.getFailure().getError()
-                    : new PauseText(state, nowMillis).why(rollout);
+                    : new PauseText(state, nowMillis).describe(rollout);
             case Cause.Deployment deployment -> DeploymentCauses.summary(deployment);
-            case Cause.ClosedPort(var _, var port) -> port.words();
-            case Cause.Nowhere(ProblemKind _, var _, String why) -> "no task: " + why;
-            case Cause.Remains(var _, var tasks) -> "removed, and " + tasks.size()
+            case Cause.ClosedPort(var _, var port) -> port.describe();
+            case Cause.NoEligibleNodes(ProblemKind _, var _, String reason) -> "no task: " + reason;
+            case Cause.RemovalPending(var _, var tasks) -> "removed, and " + tasks.size()
                     + (tasks.size() == 1 ? " task has" : " tasks have") + " not ended yet";
         };
     }
 
     /** A rejected task never ran, so nothing crashed. */
-    private static String repeats(Task failed, int inARow) {
-        if (inARow <= 1) {
+    private static String repeatSuffix(Task failed, int consecutiveRestarts) {
+        if (consecutiveRestarts <= 1) {
             return "";
         }
         return failed.getStatus().getState() == TaskState.TASK_STATE_REJECTED
-                ? "; " + inARow + " attempts in a row"
-                : "; " + TaskProblem.crashLoop(inARow);
+                ? "; " + consecutiveRestarts + " attempts in a row"
+                : "; " + TaskProblem.describeCrashLoop(consecutiveRestarts);
     }
 
     private List<String> details(Cause cause) {
         return switch (cause) {
-            case Cause.Leaderless _,Cause.SilentManager _,Cause.Detour _,Cause.Nowhere _,Cause.DataAway _,Cause.NodeAway _,Cause.Slow _ ->
+            case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
-            case Cause.DataInUse(Task _, var blocker) -> List.of(remaining(blocker.task()));
-            case Cause.ClosedNode(Node node, NodeUnavailability _) -> bound(node);
+            case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
+            case Cause.UnavailableNode(Node node, NodeUnavailability _) -> waitingTaskDetails(node);
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()
-                    : port.nodes().stream().map(at -> at.node().getName() + ": " + at.reason()).toList();
-            case Cause.RootOutOfTime _ -> List.of("nodes go on to trust each other; curl and other programs don't trust"
+                    : port.nodes().stream().map(failure -> failure.node().getName() + ": " + failure.reason()).toList();
+            case Cause.RootNotValid _ -> List.of("nodes go on to trust each other; curl and other programs don't trust"
                     + " managers");
             case Cause.Draining(Node _, var tasks) -> tasks.stream()
-                    .map(staying -> SlotName.of(state, staying.task()) + ": " + staying.why()
-                            + staying.behind().map(behind -> ": " + summary(behind)).orElse(""))
+                    .map(remaining -> SlotName.of(state, remaining.task()) + ": " + remaining.reason()
+                            + remaining.blockedBy().map(blockedBy -> ": " + summary(blockedBy)).orElse(""))
                     .toList();
             case Cause.OutdatedNetwork(Node _, String _, var tasks) -> List.of("in it: " + (tasks.isEmpty()
                     ? "containers that are no tasks"
-                    : String.join(", ", shortened(tasks.stream().map(task -> SlotName.of(state, task)).toList()))));
+                    : String.join(", ", truncate(tasks.stream().map(task -> SlotName.of(state, task)).toList()))));
             case Cause.AvoidedNode(Node _, var _, Task failed) ->
                     List.of(SlotName.of(state, failed) + ": " + failed.getStatus().getError());
-            case Cause.Unplaced(ProblemKind _, Task _, var refusing) -> shortened(
-                    refusing.stream().sorted(Comparator.comparing(refused -> refused.node().getName())).toList(),
-                    this::refusal);
-            case Cause.Failed(ProblemKind trouble, Task task, int _, long _) -> tries(trouble, task);
-            case Cause.GivenUp(Task task) ->
-                    Stream.concat(tries(FailureClassifier.of(task), task).stream(), wholeLog(task).stream()).toList();
-            case Cause.Stopped(ProblemKind _, var _, var rollout) ->
+            case Cause.Unschedulable(ProblemKind _, Task _, var rejected) -> truncate(
+                    rejected.stream().sorted(Comparator.comparing(candidate -> candidate.node().getName())).toList(),
+                    this::describeRejection);
+            case Cause.Failed(ProblemKind problem, Task task, int _, long _) -> attemptDetails(problem, task);
+            case Cause.NotRestarted(Task task) ->
+                    Stream.concat(attemptDetails(FailureClassifier.classify(task), task).stream(), fullLogHint(task).stream()).toList();
+            case Cause.RolloutStopped(ProblemKind _, var _, var rollout) ->
                     rollout.hasFailure() && !rollout.getFailure().getNodeName()
                             .isEmpty() ? List.of("failed on " + rollout.getFailure().getNodeName()) : List.of();
             case Cause.Deployment deployment -> DeploymentCauses.details(deployment);
-            case Cause.Remains(var _, var tasks) -> tasks.stream().map(this::remaining).toList();
+            case Cause.RemovalPending(var _, var tasks) -> tasks.stream().map(this::describeRemaining).toList();
         };
     }
 
@@ -164,10 +164,10 @@ final class FindingText {
     private static List<String> lastOutput(Cause cause) {
         return switch (cause) {
             case Cause.Failed(ProblemKind _, Task task, int _, long _) -> task.getStatus().getLastOutputList();
-            case Cause.GivenUp(Task task) -> task.getStatus().getLastOutputList();
+            case Cause.NotRestarted(Task task) -> task.getStatus().getLastOutputList();
             case Cause.AvoidedNode(Node _, var _, Task task) -> task.getStatus().getLastOutputList();
             case Cause.Deployment deployment -> lastOutput(deployment.rollout().getFailure());
-            case Cause.Stopped(ProblemKind trouble, var _, var rollout) -> switch (trouble) {
+            case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> switch (problem) {
                 case UPDATE_FAILED, UPDATE_STUCK, ROLLED_BACK -> lastOutput(rollout.getFailure());
                 default -> List.of();
             };
@@ -179,36 +179,36 @@ final class FindingText {
         return failure.getLastOutputList();
     }
 
-    private static List<String> shortened(List<String> lines) {
-        return shortened(lines, line -> line);
+    private static List<String> truncate(List<String> lines) {
+        return truncate(lines, line -> line);
     }
 
     /** Formats only the items that are shown, because there may be hundreds. */
-    private static <T> List<String> shortened(List<T> all, Function<T, String> words) {
-        int shown = all.size() <= MOST_DETAILS ? all.size() : MOST_DETAILS - 1;
-        List<String> lines = new ArrayList<>(all.subList(0, shown).stream().map(words).toList());
-        if (shown < all.size()) {
-            lines.add("and " + (all.size() - shown) + " more");
+    private static <T> List<String> truncate(List<T> items, Function<T, String> description) {
+        int shown = items.size() <= MAX_DETAILS ? items.size() : MAX_DETAILS - 1;
+        List<String> lines = new ArrayList<>(items.subList(0, shown).stream().map(description).toList());
+        if (shown < items.size()) {
+            lines.add("and " + (items.size() - shown) + " more");
         }
         return lines;
     }
 
     /** Returns, for example, {@code n1: needs 64GiB of memory, 7.5GiB left}. */
-    private String refusal(RejectedNode refusing) {
-        Node node = refusing.node();
-        String why = switch (refusing.obstacle()) {
-            case RESOURCES -> refusing.shortages().stream().map(ResourceShortage::words).collect(Collectors.joining("; "));
-            case NOT_AVAILABLE -> NodeUnavailability.of(node).map(NodeUnavailability::words).orElse("not available");
+    private String describeRejection(RejectedNode rejected) {
+        Node node = rejected.node();
+        String reason = switch (rejected.failure()) {
+            case RESOURCES -> rejected.shortages().stream().map(ResourceShortage::describe).collect(Collectors.joining("; "));
+            case NOT_AVAILABLE -> NodeUnavailability.of(node).map(NodeUnavailability::description).orElse("not available");
             case OLDER_AGENT -> "its agent is older: " + version(node);
             case VOLUME -> "a volume of that name is being removed there";
             case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
             case MAX_REPLICAS -> "it has as many tasks of the service as it may have";
             case CONSTRAINTS, PLATFORM, UNSUPPORTED, HOST_PORT, NETWORK, ADDRESS ->
-                    String.join("; ", refusing.reasons());
+                    String.join("; ", rejected.reasons());
         };
-        boolean constrained = refusing.obstacle() != PlacementFailure.CONSTRAINTS
-                && refusing.lasting().filter(PlacementFailure.CONSTRAINTS::equals).isPresent();
-        return node.getName() + ": " + why + (constrained ? "; it does not meet the constraints either" : "");
+        boolean alsoViolatesConstraints = rejected.failure() != PlacementFailure.CONSTRAINTS
+                && rejected.permanentFailure().filter(PlacementFailure.CONSTRAINTS::equals).isPresent();
+        return node.getName() + ": " + reason + (alsoViolatesConstraints ? "; it does not meet the constraints either" : "");
     }
 
     private static String version(Node node) {
@@ -217,30 +217,30 @@ final class FindingText {
     }
 
     /** Points to the full log of a failed job, because its last lines are often only the end of a stack trace. */
-    private Optional<String> wholeLog(Task task) {
+    private Optional<String> fullLogHint(Task task) {
         return state.service(task.getServiceId()).filter(Service::hasJob)
                 .map(job -> "whole log: mure service logs " + job.getName());
     }
 
     /** Lists how often the slot failed on each node, and further details on this kind of failure. */
-    private List<String> tries(ProblemKind trouble, Task failed) {
+    private List<String> attemptDetails(ProblemKind problem, Task failed) {
         List<String> lines = new ArrayList<>();
         Map<String, Integer> byNode = new TreeMap<>();
         for (Task task : state.tasksOfSlot(failed.getServiceId(), failed.getSlot())) {
-            if (task.getRevision() == failed.getRevision() && !TaskProblem.end(task).isEmpty()) {
+            if (task.getRevision() == failed.getRevision() && !TaskProblem.describeExit(task).isEmpty()) {
                 byNode.merge(nodeName(task.getNodeId()), 1, Integer::sum);
             }
         }
         if (!byNode.isEmpty()) {
             lines.add("tried on " + byNode.entrySet()
                     .stream()
-                    .map(tried -> tried.getKey() + (tried.getValue() > 1 ? " (" + tried.getValue() + " times)" : ""))
+                    .map(entry -> entry.getKey() + (entry.getValue() > 1 ? " (" + entry.getValue() + " times)" : ""))
                     .collect(Collectors.joining(", ")));
         }
-        if (trouble == ProblemKind.OUT_OF_MEMORY) {
-            lines.add(memory(failed));
+        if (problem == ProblemKind.OUT_OF_MEMORY) {
+            lines.add(memoryDetail(failed));
         }
-        if (trouble == ProblemKind.PROGRAM_KILLED) {
+        if (problem == ProblemKind.PROGRAM_KILLED) {
             lines.add("exit code 137 is SIGKILL: somebody sent it, or the machine ran out of memory");
         }
         FailingNodes.of(state, failed.getServiceId(), failed.getRevision(), nowMillis)
@@ -251,40 +251,40 @@ final class FindingText {
         return lines;
     }
 
-    private String memory(Task failed) {
+    private String memoryDetail(Task failed) {
         long limit = state.revision(failed.getServiceId(), failed.getRevision())
                 .map(Revision::getTask)
                 .map(spec -> spec.getResources().getLimits().getMemoryBytes())
                 .orElse(0L);
         return limit > 0
-                ? "its limit is " + new ResourceShortage(ResourceShortage.Resource.MEMORY, limit, 0).amount(limit)
+                ? "its limit is " + new ResourceShortage(ResourceShortage.Resource.MEMORY, limit, 0).format(limit)
                 : "it has no limit, so its machine ran out of memory";
     }
 
-    private List<String> bound(Node node) {
+    private List<String> waitingTaskDetails(Node node) {
         List<String> waiting = state.tasksOnNode(node.getId())
                 .stream()
-                .filter(task -> TaskStates.wanted(task) && EffectiveTaskState.lost(state, task))
+                .filter(task -> TaskStates.isDesired(task) && EffectiveTaskState.isLost(state, task))
                 .map(task -> SlotName.of(state, task))
                 .toList();
-        return waiting.isEmpty() ? List.of() : List.of("waiting for it: " + String.join(", ", shortened(waiting)));
+        return waiting.isEmpty() ? List.of() : List.of("waiting for it: " + String.join(", ", truncate(waiting)));
     }
 
-    private String remaining(Task task) {
+    private String describeRemaining(Task task) {
         String name =
                 SlotName.of(state, task) + (task.getNodeId().isEmpty() ? "" : " on " + nodeName(task.getNodeId()));
-        return name + ": " + (EffectiveTaskState.lost(state, task) ? "its node is down" : "is stopping");
+        return name + ": " + (EffectiveTaskState.isLost(state, task) ? "its node is down" : "is stopping");
     }
 
-    private String doing(Task task) {
-        if (TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
+    private String startPhase(Task task) {
+        if (TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
             return "being prepared";
         }
-        return troubles.isChecked(task) ? "waiting for its health check" : "starting";
+        return taskProblems.hasHealthCheck(task) ? "waiting for its health check" : "starting";
     }
 
-    private String since(Task task) {
-        return TimeText.left(nowMillis - task.getStatus().getClockMillis());
+    private String timeInState(Task task) {
+        return TimeText.remaining(nowMillis - task.getStatus().getClockMillis());
     }
 
     private String nodeName(String id) {

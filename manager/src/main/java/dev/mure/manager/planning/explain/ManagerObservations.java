@@ -14,13 +14,13 @@ import java.util.Optional;
  *     this manager's clock
  */
 public record ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
-        Map<String, Instant> silentSince, Optional<String> rootDates) {
+        Map<String, Instant> unreachableSince, Optional<String> invalidRootDates) {
 
     /** All managers are reachable, and there is a leader. */
-    public static final ManagerObservations ALL = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
+    public static final ManagerObservations HEALTHY = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
             Optional.empty());
 
     public ManagerObservations {
-        silentSince = Map.copyOf(silentSince);
+        unreachableSince = Map.copyOf(unreachableSince);
     }
 }

@@ -32,53 +32,53 @@ final class NodeCauses {
     private final ClusterState state;
     private final long nowMillis;
     private final ManagerObservations managers;
-    private final SlotCauses slots;
+    private final SlotCauses slotCauses;
 
-    NodeCauses(ClusterState state, long nowMillis, ManagerObservations managers, SlotCauses slots) {
+    NodeCauses(ClusterState state, long nowMillis, ManagerObservations managers, SlotCauses slotCauses) {
         this.state = state;
         this.nowMillis = nowMillis;
         this.managers = managers;
-        this.slots = slots;
+        this.slotCauses = slotCauses;
     }
 
     List<Cause> of(Node node) {
         List<Cause> causes = new ArrayList<>();
         // A node that is leaving the cluster is expected to be down.
-        Optional<NodeUnavailability> trouble = node.hasDescription() && !node.getLeaving()
-                ? NodeUnavailability.of(node).filter(found -> switch (found.kind()) {
+        Optional<NodeUnavailability> unavailability = node.hasDescription() && !node.getLeaving()
+                ? NodeUnavailability.of(node).filter(reason -> switch (reason.kind()) {
                     case DOWN, ENGINE -> true;
                     case DRAINED, PAUSED -> false;
                 })
                 : Optional.empty();
-        trouble.ifPresent(found -> causes.add(new Cause.ClosedNode(node, found)));
-        Optional<Instant> silent = Optional.ofNullable(managers.silentSince().get(node.getId()));
-        if (trouble.isEmpty()) {
-            silent.ifPresent(since -> causes.add(new Cause.SilentManager(node, since)));
+        unavailability.ifPresent(reason -> causes.add(new Cause.UnavailableNode(node, reason)));
+        Optional<Instant> unreachableSince = Optional.ofNullable(managers.unreachableSince().get(node.getId()));
+        if (unavailability.isEmpty()) {
+            unreachableSince.ifPresent(since -> causes.add(new Cause.UnreachableManager(node, since)));
         }
-        List<Cause.Staying> staying = node.getAvailability() == Node.Availability.DRAIN
-                ? state.tasksOnNode(node.getId()).stream().filter(TaskStates::occupies).map(this::staying).toList()
+        List<Cause.RemainingTask> remaining = node.getAvailability() == Node.Availability.DRAIN
+                ? state.tasksOnNode(node.getId()).stream().filter(TaskStates::occupiesNode).map(this::explainRemaining).toList()
                 : List.of();
-        if (!staying.isEmpty()) {
-            causes.add(new Cause.Draining(node, staying));
+        if (!remaining.isEmpty()) {
+            causes.add(new Cause.Draining(node, remaining));
         }
-        if (node.getState() == NodeState.NODE_STATE_READY && MeshNodes.takesPart(node)) {
-            causes.addAll(detours(node));
-            causes.addAll(outdated(node));
+        if (node.getState() == NodeState.NODE_STATE_READY && MeshNodes.isMember(node)) {
+            causes.addAll(conflictingRoutes(node));
+            causes.addAll(outdatedNetworks(node));
         }
         return causes;
     }
 
-    private List<Cause> detours(Node node) {
+    private List<Cause> conflictingRoutes(Node node) {
         return node.getDescription()
                 .getNetworks()
                 .getRangesList()
                 .stream()
                 .filter(MachineRange::getInFront)
-                .<Cause>map(way -> new Cause.Detour(node, way, TaskNetworks.overlapping(state, way)))
+                .<Cause>map(route -> new Cause.ConflictingRoute(node, route, TaskNetworks.overlapping(state, route)))
                 .toList();
     }
 
-    private List<Cause> outdated(Node node) {
+    private List<Cause> outdatedNetworks(Node node) {
         return node.getDescription()
                 .getNetworks()
                 .getOutdatedNetworkIdsList()
@@ -87,7 +87,7 @@ final class NodeCauses {
                 .<Cause>map(network -> new Cause.OutdatedNetwork(node, network.getName(),
                         state.tasksOnNode(node.getId())
                                 .stream()
-                                .filter(task -> TaskStates.occupies(task)
+                                .filter(task -> TaskStates.occupiesNode(task)
                                         && TaskNetworks.of(state, task).contains(network.getId()))
                                 .toList()))
                 .toList();
@@ -101,60 +101,60 @@ final class NodeCauses {
                 .flatMap(id -> state.node(id).stream())
                 .flatMap(node -> state.tasksOfService(service.getId())
                         .stream()
-                        .filter(task -> task.getNodeId().equals(node.getId()) && FailingNodes.failed(task))
+                        .filter(task -> task.getNodeId().equals(node.getId()) && FailingNodes.hasFailed(task))
                         .reduce((older, newer) -> newer)
                         .map(failed -> new Cause.AvoidedNode(node, service, failed))
                         .stream())
                 .toList();
     }
 
-    private Cause.Staying staying(Task task) {
-        if (EffectiveTaskState.lost(state, task)) {
-            return new Cause.Staying(task, "its node is down", Optional.empty());
+    private Cause.RemainingTask explainRemaining(Task task) {
+        if (EffectiveTaskState.isLost(state, task)) {
+            return new Cause.RemainingTask(task, "its node is down", Optional.empty());
         }
-        if (!TaskStates.wanted(task)) {
-            return new Cause.Staying(task, "is stopping", Optional.empty());
+        if (!TaskStates.isDesired(task)) {
+            return new Cause.RemainingTask(task, "is stopping", Optional.empty());
         }
-        if (Eviction.finishesFirst(state, task)) {
-            return new Cause.Staying(task, "is a running job: the drain waits for it to finish", Optional.empty());
+        if (Eviction.isDeferredForJob(state, task)) {
+            return new Cause.RemainingTask(task, "is a running job: the drain waits for it to finish", Optional.empty());
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        Optional<Task> successor = slot.others(task).stream().filter(other -> EffectiveTaskState.holds(state, other)).findFirst();
-        Optional<Cause> behind = successor.flatMap(_ -> slots.of(slot));
-        if (behind.isPresent()) {
-            return new Cause.Staying(task, "the task that is to take its place does not run", behind);
+        Optional<Task> successor = slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.holdsSlot(state, other)).findFirst();
+        Optional<Cause> blockedBy = successor.flatMap(_ -> slotCauses.of(slot));
+        if (blockedBy.isPresent()) {
+            return new Cause.RemainingTask(task, "the task that is to take its place does not run", blockedBy);
         }
-        boolean prepares = successor
-                .filter(next -> TaskStates.before(next.getStatus().getState(), TaskState.TASK_STATE_READY)
+        boolean successorStarting = successor
+                .filter(next -> TaskStates.isBefore(next.getStatus().getState(), TaskState.TASK_STATE_READY)
                         || next.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .isPresent();
-        return prepares
-                ? new Cause.Staying(task, "the task that is to take its place is being started", Optional.empty())
+        return successorStarting
+                ? new Cause.RemainingTask(task, "the task that is to take its place is being started", Optional.empty())
                 : state.service(task.getServiceId())
-                        .map(service -> notYet(service, task))
-                        .orElseGet(() -> new Cause.Staying(task, "is stopping", Optional.empty()));
+                        .map(service -> explainDelayedEviction(service, task))
+                        .orElseGet(() -> new Cause.RemainingTask(task, "is stopping", Optional.empty()));
     }
 
-    private Cause.Staying notYet(Service service, Task task) {
-        List<Slot> all = Slot.existingOf(state, service.getId());
-        boolean moved = state.rollout(service.getId()).filter(RolloutStates::underWay).isPresent()
-                && !new CurrentSpec(state, service).clean(task);
-        if (moved) {
-            return new Cause.Staying(task, "the update that is under way moves it", Optional.empty());
+    private Cause.RemainingTask explainDelayedEviction(Service service, Task task) {
+        List<Slot> allSlots = Slot.existingOf(state, service.getId());
+        boolean movedByRollout = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
+                && !new CurrentSpec(state, service).isUpToDate(task);
+        if (movedByRollout) {
+            return new Cause.RemainingTask(task, "the update that is under way moves it", Optional.empty());
         }
-        if (new DisruptionBudget(state, service, all, nowMillis).left() > 0) {
-            return new Cause.Staying(task, "waits for its turn", Optional.empty());
+        if (new DisruptionBudget(state, service, allSlots, nowMillis).remaining() > 0) {
+            return new Cause.RemainingTask(task, "waits for its turn", Optional.empty());
         }
-        Optional<Slot> out = all.stream()
+        Optional<Slot> unavailableSlot = allSlots.stream()
                 .filter(slot -> slot.tasks()
                         .stream()
-                        .noneMatch(one -> EffectiveTaskState.runs(state, one) && TaskStates.wanted(one)))
+                        .noneMatch(other -> EffectiveTaskState.isRunning(state, other) && TaskStates.isDesired(other)))
                 .findFirst();
-        return new Cause.Staying(task,
+        return new Cause.RemainingTask(task,
                 (service.hasMaxUnavailable() ? "max-unavailable" : "update-parallelism")
                         + " allows no further task of its service to stop"
-                        + out.map(slot -> " while " + SlotName.of(state, slot.tasks().getLast()) + " does not run")
+                        + unavailableSlot.map(slot -> " while " + SlotName.of(state, slot.tasks().getLast()) + " does not run")
                                 .orElse(""),
-                out.flatMap(slots::of));
+                unavailableSlot.flatMap(slotCauses::of));
     }
 }

@@ -23,19 +23,19 @@ final class PauseText {
      * Returns the reason and the advice in one line, such as
      * {@code paused: web.1 failed on node n1: task: non-zero exit (1): …}.
      */
-    String why(Rollout rollout) {
+    String describe(Rollout rollout) {
         if (rollout.getCanaryUntilClockMillis() > nowMillis) {
-            return canary(rollout);
+            return describeCanary(rollout);
         }
         return switch (rollout.getPauseCause()) {
-            case PAUSE_CAUSE_FAILURE -> "paused: " + failure(rollout) + ": " + advice(rollout);
+            case PAUSE_CAUSE_FAILURE -> "paused: " + describeFailure(rollout) + ": " + advice(rollout);
             case PAUSE_CAUSE_NO_PROGRESS -> "paused: no slot got good within the progress deadline of "
                     + TimeText.of(rollout.getPolicy().getProgressDeadline()) + lastFailure(rollout) + ": "
                     + advice(rollout);
             case PAUSE_CAUSE_REQUEST -> "paused by request: resume to go on";
             case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to go on";
             case PAUSE_CAUSE_STAGE ->
-                    "stage: " + good(rollout)
+                    "stage: " + healthySlots(rollout)
                             + " slots are done: resume to go on to the next, promote to go on to the end";
             case PAUSE_CAUSE_STEP -> "step: the slots asked for are done: step again or resume to go on";
             case PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> "paused: " + rollout.getMessage();
@@ -43,18 +43,18 @@ final class PauseText {
     }
 
     private static String advice(Rollout rollout) {
-        return RolloutStates.rollback(rollout) ? "update or resume" : "update to a mended image, resume or roll back";
+        return RolloutStates.isRollback(rollout) ? "update or resume" : "update to a mended image, resume or roll back";
     }
 
-    private static long good(Rollout rollout) {
+    private static long healthySlots(Rollout rollout) {
         return rollout.getSlotsList().stream().filter(SlotProgress::getGood).count();
     }
 
     private String lastFailure(Rollout rollout) {
-        return rollout.hasFailure() ? " (last: " + failure(rollout) + ")" : "";
+        return rollout.hasFailure() ? " (last: " + describeFailure(rollout) + ")" : "";
     }
 
-    private String failure(Rollout rollout) {
+    private String describeFailure(Rollout rollout) {
         if (!rollout.hasFailure()) {
             return rollout.getMessage();
         }
@@ -66,8 +66,8 @@ final class PauseText {
     }
 
     /** Describes the time left until the canary is promoted automatically. */
-    String canary(Rollout rollout) {
-        return "canary: promoted in " + TimeText.left(rollout.getCanaryUntilClockMillis() - nowMillis)
+    String describeCanary(Rollout rollout) {
+        return "canary: promoted in " + TimeText.remaining(rollout.getCanaryUntilClockMillis() - nowMillis)
                 + " if all of it stays good";
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.planning.ReservedPorts;
-import dev.mure.manager.planning.explain.Remediation.Step;
+import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
@@ -28,53 +28,53 @@ final class PortAdvice {
     }
 
     /** Advises on a published port that another process holds, or whose bind address no node has. */
-    Step forClosed(Service service, ClosedPorts.Closed closed) {
+    Advice forClosed(Service service, ClosedPorts.PortProblem closed) {
         if (closed.nodes().isEmpty()) {
             IngressPort port = closed.port();
-            return new Step("give a node " + port.getOnlyAt() + ", or bind the port to an address that a node has",
-                    publish(port, port.toBuilder().setOnlyAt("ADDRESS").build(), service.getName()));
+            return new Advice("give a node " + port.getOnlyAt() + ", or bind the port to an address that a node has",
+                    publishCommand(port, port.toBuilder().setOnlyAt("ADDRESS").build(), service.getName()));
         }
-        return new Step(
+        return new Advice(
                 "end that program on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
-                publish(closed.port(), closed.port().toBuilder().setPublishedPort(free(closed.port())).build(),
+                publishCommand(closed.port(), closed.port().toBuilder().setPublishedPort(nextFreePort(closed.port())).build(),
                         service.getName()));
     }
 
     /** Returns the command that moves a host-mode port to the next number. */
     String moveCommand(PortConfig port, String service) {
-        return publish(port, free(port, List.of()), service);
+        return publishCommand(port, nextFreePort(port, List.of()), service);
     }
 
     /**
      * Advises on a task that is unschedulable because of a host port. A service that conflicts with itself has more
      * tasks than nodes; a service that conflicts with another one should use the next free port.
      */
-    Step forUnplaced(Service service, Task task, List<RejectedNode> suitable) {
-        List<RejectedNode> taken = suitable.stream().filter(node -> node.obstacle() == PlacementFailure.HOST_PORT).toList();
-        boolean ownTasks = taken.stream()
+    Advice forUnschedulable(Service service, Task task, List<RejectedNode> suitable) {
+        List<RejectedNode> taken = suitable.stream().filter(node -> node.failure() == PlacementFailure.HOST_PORT).toList();
+        boolean heldByOwnTasks = taken.stream()
                 .flatMap(node -> node.reasons().stream())
-                .allMatch(why -> why.contains(" is held by " + service.getName() + '.'));
-        if (ownTasks && service.hasReplicated()) {
-            return new Step("add a node, or have no more tasks than nodes: each can give the port to one only",
+                .allMatch(reason -> reason.contains(" is held by " + service.getName() + '.'));
+        if (heldByOwnTasks && service.hasReplicated()) {
+            return new Advice("add a node, or have no more tasks than nodes: each can give the port to one only",
                     "mure service scale " + service.getName() + '=' + taken.size());
         }
         return ExpandedSpec.of(state, task).getPortsList()
                 .stream()
                 .filter(port -> suitable.stream().anyMatch(node -> isHeld(port, port.getPublishedPort(), node.node())))
                 .findFirst()
-                .map(port -> new Step("publish another port", publish(port, free(port, suitable), service.getName())))
-                .orElseGet(() -> new Step("publish another port", ""));
+                .map(port -> new Advice("publish another port", publishCommand(port, nextFreePort(port, suitable), service.getName())))
+                .orElseGet(() -> new Advice("publish another port", ""));
     }
 
-    private int free(PortConfig port, List<RejectedNode> nodes) {
+    private int nextFreePort(PortConfig port, List<RejectedNode> nodes) {
         int next = port.getPublishedPort() % 65_535 + 1;
-        while (anyHolds(port, next, nodes)) {
+        while (isHeldOnAny(port, next, nodes)) {
             next = next % 65_535 + 1;
         }
         return next;
     }
 
-    private boolean anyHolds(PortConfig port, int number, List<RejectedNode> nodes) {
+    private boolean isHeldOnAny(PortConfig port, int number, List<RejectedNode> nodes) {
         return nodes.stream().anyMatch(node -> isHeld(port, number, node.node()));
     }
 
@@ -84,7 +84,7 @@ final class PortAdvice {
         return state.loadOn(node.getId()).holders(new HostPort(protocol, number)) > 0;
     }
 
-    private static String publish(PortConfig port, int published, String service) {
+    private static String publishCommand(PortConfig port, int published, String service) {
         String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
         return "mure service update --publish-rm " + port.getTargetPort() + '/' + protocol
                 + " --publish-add mode=host,target="
@@ -92,28 +92,28 @@ final class PortAdvice {
     }
 
     /** Returns the next port number that is not known to be in use on any node. */
-    private int free(IngressPort port) {
-        PortConfig onNodes = PortConfig.newBuilder().setProtocol(port.getProtocol()).build();
+    private int nextFreePort(IngressPort port) {
+        PortConfig portConfig = PortConfig.newBuilder().setProtocol(port.getProtocol()).build();
         Set<HostPort> taken = Stream.concat(
                 state.services().stream().flatMap(service -> service.getEndpoint().getPortsList().stream())
                         .map(HostPort::of),
                 state.nodes().stream().flatMap(node -> node.getDescription().getClosedPortsList().stream())
                         .map(closed -> new HostPort(closed.getProtocol(), closed.getNumber())))
                 .collect(Collectors.toSet());
-        Set<Integer> ofMure = ReservedPorts.of(state).keySet();
+        Set<Integer> reserved = ReservedPorts.of(state).keySet();
         return IntStream.iterate(port.getPublishedPort() % 65_535 + 1, next -> next % 65_535 + 1)
                 .filter(next -> !taken.contains(new HostPort(HostPort.of(port).protocol(), next))
-                        && !ofMure.contains(next)
-                        && state.nodes().stream().noneMatch(node -> isHeld(onNodes, next, node)))
+                        && !reserved.contains(next)
+                        && state.nodes().stream().noneMatch(node -> isHeld(portConfig, next, node)))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static String publish(IngressPort before, IngressPort after, String service) {
-        return "mure service update --publish-rm " + option(before) + " --publish-add " + option(after) + ' ' + service;
+    private static String publishCommand(IngressPort before, IngressPort after, String service) {
+        return "mure service update --publish-rm " + formatOption(before) + " --publish-add " + formatOption(after) + ' ' + service;
     }
 
-    private static String option(IngressPort port) {
+    private static String formatOption(IngressPort port) {
         String protocol = port.getProtocol() == PortConfig.Protocol.UDP ? "udp" : "tcp";
         return "published=" + port.getPublishedPort() + ",target=" + port.getTargetPort() + ",protocol=" + protocol
                 + (port.getOnlyAt().isEmpty() ? "" : ",only-at=" + port.getOnlyAt())

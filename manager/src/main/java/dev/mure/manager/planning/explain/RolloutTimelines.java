@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 public final class RolloutTimelines {
 
     /** Limits the size of a timeline, because no client draws more slots and the timeline is sent repeatedly. */
-    private static final int MOST_SLOTS = 100;
+    private static final int MAX_SLOTS = 100;
     private static final long NEVER = Long.MAX_VALUE;
 
     /** The planner only counts lanes. For display, each slot is assigned the lane that becomes free first. */
@@ -44,11 +44,11 @@ public final class RolloutTimelines {
     private final UpdateConfig policy;
     private final long nowMillis;
     private final TaskCells cells;
-    private final int allSlots;
-    private final List<SlotView> begun;
-    private final List<SlotView> ahead;
+    private final int totalSlots;
+    private final List<SlotView> startedSlots;
+    private final List<SlotView> upcomingSlots;
     /** The estimated time for which a slot occupies its lane. */
-    private final OptionalLong turnMillis;
+    private final OptionalLong slotDurationMillis;
     private final PriorityQueue<Lane> lanes =
             new PriorityQueue<>(Comparator.comparingLong(Lane::freeAtMillis).thenComparingInt(Lane::number));
     private long lastEndMillis;
@@ -60,20 +60,20 @@ public final class RolloutTimelines {
         this.nowMillis = nowMillis;
         this.cells = new TaskCells(state, nowMillis);
         List<SlotView> slots = SlotView.allOf(state, service, rollout, nowMillis);
-        this.allSlots = slots.size();
-        this.begun = slots.stream()
+        this.totalSlots = slots.size();
+        this.startedSlots = slots.stream()
                 .filter(slot -> startedMillis(slot) > 0)
                 .sorted(Comparator.comparingLong(RolloutTimelines::startedMillis))
                 .toList();
-        Map<Integer, Integer> turns = new HashMap<>();
-        SlotPriority.ahead(state, service, rollout).forEach(slot -> turns.put(slot, turns.size()));
+        Map<Integer, Integer> ranks = new HashMap<>();
+        SlotPriority.upcoming(state, service, rollout).forEach(slot -> ranks.put(slot, ranks.size()));
         // Slots that wait for their node have no rank yet and sort last.
-        this.ahead = slots.stream()
-                .filter(SlotView::toBegin)
-                .sorted(Comparator.comparingInt(slot -> turns.getOrDefault(slot.slot().number(), Integer.MAX_VALUE)))
+        this.upcomingSlots = slots.stream()
+                .filter(SlotView::isPending)
+                .sorted(Comparator.comparingInt(slot -> ranks.getOrDefault(slot.slot().number(), Integer.MAX_VALUE)))
                 .toList();
-        long minHealthy = MinHealthy.mostMillis(policy);
-        this.turnMillis = RolloutViews.startMillis(state, rollout, minHealthy).stream()
+        long minHealthy = MinHealthy.maxMillis(policy);
+        this.slotDurationMillis = RolloutViews.startMillis(state, rollout, minHealthy).stream()
                 .map(start -> start + minHealthy)
                 .findFirst();
     }
@@ -84,34 +84,34 @@ public final class RolloutTimelines {
      * @param nowMillis the current state time
      */
     public static RolloutCourse of(ClusterState state, Service service, Rollout rollout, long nowMillis) {
-        return new RolloutTimelines(state, service, rollout, nowMillis).course();
+        return new RolloutTimelines(state, service, rollout, nowMillis).build();
     }
 
-    private RolloutCourse course() {
-        int all = begun.size() + ahead.size();
-        int width = Math.min(all, DisruptionBudget.lanes(policy.getParallelism(), allSlots));
-        for (int number = 1; number <= width; number++) {
+    private RolloutCourse build() {
+        int total = startedSlots.size() + upcomingSlots.size();
+        int laneCount = Math.min(total, DisruptionBudget.lanes(policy.getParallelism(), totalSlots));
+        for (int number = 1; number <= laneCount; number++) {
             lanes.add(new Lane(number, 0));
         }
-        Map<Integer, CourseGate> gates = gates(all);
+        Map<Integer, CourseGate> gates = gates(total);
         List<CourseSlot.Builder> slots = new ArrayList<>();
-        begun.forEach(slot -> slots.add(begun(slot)));
-        long notBefore = RolloutStates.underWay(rollout) ? nowMillis : NEVER;
-        for (SlotView slot : ahead) {
+        startedSlots.forEach(slot -> slots.add(layOutStarted(slot)));
+        long notBefore = RolloutStates.isInProgress(rollout) ? nowMillis : NEVER;
+        for (SlotView slot : upcomingSlots) {
             CourseGate gate = gates.get(slots.size());
             if (gate != null && gate.getState() != CourseGate.State.PASSED) {
-                notBefore = Math.max(notBefore, passedAt(gate));
+                notBefore = Math.max(notBefore, estimatePassTime(gate));
             }
-            slots.add(ahead(slot, notBefore));
+            slots.add(layOutUpcoming(slot, notBefore));
         }
-        int settled = (int) begun.stream().takeWhile(slot -> !slot.inWork()).count();
-        int from = Math.max(0, Math.min(settled - MOST_SLOTS / 4, all - MOST_SLOTS));
-        int to = Math.min(all, from + MOST_SLOTS);
+        int settled = (int) startedSlots.stream().takeWhile(slot -> !slot.isInProgress()).count();
+        int from = Math.max(0, Math.min(settled - MAX_SLOTS / 4, total - MAX_SLOTS));
+        int to = Math.min(total, from + MAX_SLOTS);
         RolloutCourse.Builder course = RolloutCourse.newBuilder()
                 .setSlotsBefore(from)
-                .setSlotsAfter(all - to)
+                .setSlotsAfter(total - to)
                 .addAllGates(gates.values())
-                .setLanes(width);
+                .setLanes(laneCount);
         slots.subList(from, to).forEach(course::addSlots);
         return course.build();
     }
@@ -122,78 +122,78 @@ public final class RolloutTimelines {
         return slot.progress().map(SlotProgress::getStartedClockMillis).orElse(0L);
     }
 
-    private CourseSlot.Builder begun(SlotView view) {
-        long started = startedMillis(view);
-        if (!view.inWork()) {
-            return onLane(slot(view, view.done() ? Phase.GOOD : Phase.FAILED), started,
+    private CourseSlot.Builder layOutStarted(SlotView view) {
+        long startMillis = startedMillis(view);
+        if (!view.isInProgress()) {
+            return assignLane(toCourseSlot(view, view.isDone() ? Phase.GOOD : Phase.FAILED), startMillis,
                     view.progress().orElseThrow().getSettledClockMillis());
         }
-        CourseSlot.Builder slot = slot(view, Phase.IN_WORK);
-        Optional<Task> running = view.fresh().filter(TaskStates::running);
+        CourseSlot.Builder slot = toCourseSlot(view, Phase.IN_WORK);
+        Optional<Task> running = view.newTask().filter(TaskStates::isRunning);
         running.ifPresent(task -> slot.setRunningClockMillis(task.getStatus().getRunningClockMillis())
-                .setGoodClockMillis(view.goodAt(task)));
-        long end = running.map(view::goodAt).orElseGet(() -> view.stuck() ? NEVER : endOfTurn(started));
-        return onLane(slot, started, Math.max(nowMillis, end));
+                .setGoodClockMillis(view.healthyAt(task)));
+        long end = running.map(view::healthyAt).orElseGet(() -> view.isStuck() ? NEVER : estimateEnd(startMillis));
+        return assignLane(slot, startMillis, Math.max(nowMillis, end));
     }
 
-    private CourseSlot.Builder ahead(SlotView view, long notBeforeMillis) {
+    private CourseSlot.Builder layOutUpcoming(SlotView view, long notBeforeMillis) {
         long begin = Math.max(notBeforeMillis, lanes.element().freeAtMillis);
-        CourseSlot.Builder slot = slot(view, Phase.AHEAD);
-        return endOfTurn(begin) == NEVER ? slot : onLane(slot, begin, endOfTurn(begin));
+        CourseSlot.Builder slot = toCourseSlot(view, Phase.AHEAD);
+        return estimateEnd(begin) == NEVER ? slot : assignLane(slot, begin, estimateEnd(begin));
     }
 
-    private long endOfTurn(long beginMillis) {
-        return beginMillis == NEVER || turnMillis.isEmpty() ? NEVER : beginMillis + turnMillis.getAsLong();
+    private long estimateEnd(long beginMillis) {
+        return beginMillis == NEVER || slotDurationMillis.isEmpty() ? NEVER : beginMillis + slotDurationMillis.getAsLong();
     }
 
-    private CourseSlot.Builder onLane(CourseSlot.Builder slot, long beginMillis, long endMillis) {
+    private CourseSlot.Builder assignLane(CourseSlot.Builder slot, long beginMillis, long endMillis) {
         int lane = lanes.remove().number;
-        long free = endMillis == NEVER ? NEVER : endMillis + StateTime.millis(policy.getDelay());
-        lanes.add(new Lane(lane, free));
+        long freeAtMillis = endMillis == NEVER ? NEVER : endMillis + StateTime.millis(policy.getDelay());
+        lanes.add(new Lane(lane, freeAtMillis));
         lastEndMillis = Math.max(lastEndMillis, endMillis);
         slot.setLane(lane).setBeginClockMillis(beginMillis);
-        return endMillis == NEVER ? slot : slot.setEndClockMillis(endMillis).setRestUntilClockMillis(free);
+        return endMillis == NEVER ? slot : slot.setEndClockMillis(endMillis).setRestUntilClockMillis(freeAtMillis);
     }
 
-    private CourseSlot.Builder slot(SlotView view, Phase phase) {
-        Task standing = view.slot().standing().orElseThrow();
+    private CourseSlot.Builder toCourseSlot(SlotView view, Phase phase) {
+        Task representative = view.slot().representative().orElseThrow();
         return CourseSlot.newBuilder()
                 .setSlot(view.slot().number())
-                .setName(SlotName.of(state, standing))
+                .setName(SlotName.of(state, representative))
                 .setPhase(phase)
-                .setCell(cells.ofStanding(standing))
-                .setNodeName(state.node(standing.getNodeId()).map(Node::getName).orElse(""));
+                .setCell(cells.ofRepresentative(representative))
+                .setNodeName(state.node(representative.getNodeId()).map(Node::getName).orElse(""));
     }
 
     // ---- gates
 
     /** Returns the gates, keyed by the number of slots before each. A rollout does not pause after its last slot. */
     private Map<Integer, CourseGate> gates(int slots) {
-        List<Stage> toCome = Stage.ahead(rollout, policy, allSlots);
+        List<Stage> upcoming = Stage.upcoming(rollout, policy, totalSlots);
         Map<Integer, CourseGate> gates = new TreeMap<>();
-        Stream.concat(toCome.stream(), Stage.ahead(Rollout.getDefaultInstance(), policy, allSlots).stream())
+        Stream.concat(upcoming.stream(), Stage.upcoming(Rollout.getDefaultInstance(), policy, totalSlots).stream())
                 .filter(stage -> stage.slots() < slots)
-                .forEach(stage -> gates.putIfAbsent(stage.slots(), gate(stage, toCome.contains(stage))));
+                .forEach(stage -> gates.putIfAbsent(stage.slots(), gate(stage, upcoming.contains(stage))));
         return gates;
     }
 
-    private CourseGate gate(Stage stage, boolean toCome) {
+    private CourseGate gate(Stage stage, boolean upcoming) {
         CourseGate.Builder gate = CourseGate.newBuilder().setKind(stage.cause()).setAfterSlots(stage.slots());
-        boolean held = RolloutStates.paused(rollout) || rollout.getCanaryUntilClockMillis() > 0;
-        if (toCome && held && begun.size() >= stage.slots()) {
+        boolean held = RolloutStates.isPaused(rollout) || rollout.getCanaryUntilClockMillis() > 0;
+        if (upcoming && held && startedSlots.size() >= stage.slots()) {
             return gate.setState(CourseGate.State.WAITS).setUntilClockMillis(rollout.getCanaryUntilClockMillis())
                     .build();
         }
-        return gate.setState(toCome ? CourseGate.State.AHEAD : CourseGate.State.PASSED).build();
+        return gate.setState(upcoming ? CourseGate.State.AHEAD : CourseGate.State.PASSED).build();
     }
 
     /**
      * Estimates when the slots after the gate may start. All slots before the gate must already have been assigned a
      * lane.
      */
-    private long passedAt(CourseGate gate) {
-        boolean byItself = RolloutViews.passedByItself(new Stage(gate.getAfterSlots(), gate.getKind()), policy);
-        return byItself && lastEndMillis != NEVER
+    private long estimatePassTime(CourseGate gate) {
+        boolean automatic = RolloutViews.passesAutomatically(new Stage(gate.getAfterSlots(), gate.getKind()), policy);
+        return automatic && lastEndMillis != NEVER
                 ? lastEndMillis + Math.max(StateTime.millis(policy.getCanaryWait()), MinHealthy.monitorMillis(policy))
                 : NEVER;
     }

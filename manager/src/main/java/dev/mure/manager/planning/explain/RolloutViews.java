@@ -31,12 +31,12 @@ public final class RolloutViews {
 
     /** About one screen. Further lines are only counted. */
     private static final int MAX_LINES = 20;
-    private static final long DEADLINE_NEAR_MILLIS = 60_000;
+    private static final long DEADLINE_WARNING_MILLIS = 60_000;
 
     private final ClusterState state;
     private final long nowMillis;
-    private final PauseText pauses;
-    private final WaitText waits;
+    private final PauseText pauseText;
+    private final WaitText waitText;
 
     /**
      * Creates the views for one snapshot of the state.
@@ -46,32 +46,32 @@ public final class RolloutViews {
     public RolloutViews(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
-        this.pauses = new PauseText(state, nowMillis);
-        this.waits = new WaitText(state, nowMillis);
+        this.pauseText = new PauseText(state, nowMillis);
+        this.waitText = new WaitText(state, nowMillis);
     }
 
     public RolloutView of(Service service, Rollout rollout) {
         List<SlotView> slots = SlotView.allOf(state, service, rollout, nowMillis);
-        List<Told> waiting = waitingFor(service, rollout, slots);
+        List<WaitEntry> waiting = waitingFor(service, rollout, slots);
         RolloutView.Builder view = RolloutView.newBuilder()
                 .setRollout(rollout)
                 .setServiceName(service.getName())
                 .setSlots(slots.size())
-                .setDone((int) slots.stream().filter(SlotView::done).count())
-                .setInWork((int) slots.stream().filter(SlotView::inWork).count())
+                .setDone((int) slots.stream().filter(SlotView::isDone).count())
+                .setInWork((int) slots.stream().filter(SlotView::isInProgress).count())
                 .setFailed((int) rollout.getSlotsList()
                         .stream()
                         .filter(slot -> !slot.getFailedTaskId().isEmpty())
                         .count())
-                .addAllWaitingFor(shortened(waiting.stream().map(Told::line).toList()))
-                .addAllWaits(waiting.stream().limit(MAX_LINES).map(Told::data).toList());
+                .addAllWaitingFor(truncate(waiting.stream().map(WaitEntry::line).toList()))
+                .addAllWaits(waiting.stream().limit(MAX_LINES).map(WaitEntry::data).toList());
         RolloutStates.pausedAt(rollout).ifPresent(view::setPausedAt);
         estimateMillis(rollout, slots)
                 .ifPresent(millis -> view.setEstimate(Durations.fromMillis(millis)));
         return view.build();
     }
 
-    private static List<String> shortened(List<String> lines) {
+    private static List<String> truncate(List<String> lines) {
         if (lines.size() <= MAX_LINES) {
             return lines;
         }
@@ -81,36 +81,36 @@ public final class RolloutViews {
     }
 
     /** A wait condition in human-readable and in structured form. */
-    private record Told(String line, RolloutWait data) {
+    private record WaitEntry(String line, RolloutWait data) {
 
-        Told(WaitCondition waiting) {
-            this(waiting.line(), waiting.data().build());
+        WaitEntry(WaitCondition waiting) {
+            this(waiting.line(), waiting.toProto().build());
         }
     }
 
-    private List<Told> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
-        List<Told> told = new ArrayList<>();
-        if (RolloutStates.paused(rollout)) {
-            told.add(new Told(canary(rollout).orElseGet(() -> new WaitCondition(Gate.PAUSE, pauses.why(rollout)))));
+    private List<WaitEntry> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
+        List<WaitEntry> entries = new ArrayList<>();
+        if (RolloutStates.isPaused(rollout)) {
+            entries.add(new WaitEntry(canary(rollout).orElseGet(() -> new WaitCondition(Gate.PAUSE, pauseText.describe(rollout)))));
         }
         for (SlotView slot : slots) {
-            waits.of(slot).ifPresent(waiting -> told.add(new Told(waiting.line(), waiting.data()
+            waitText.of(slot).ifPresent(waiting -> entries.add(new WaitEntry(waiting.line(), waiting.toProto()
                     .setSlot(slot.slot().number())
-                    .setDeadlineClockMillis(slot.inWork() ? slot.progress().orElseThrow().getDeadlineClockMillis() : 0)
+                    .setDeadlineClockMillis(slot.isInProgress() ? slot.progress().orElseThrow().getDeadlineClockMillis() : 0)
                     .build())));
         }
-        if (RolloutStates.underWay(rollout)) {
-            Stream.of(canary(rollout).or(() -> nextSlot(service, rollout, slots)), watch(rollout, slots),
-                    progressDeadline(rollout)).flatMap(Optional::stream).map(Told::new).forEach(told::add);
+        if (RolloutStates.isInProgress(rollout)) {
+            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)), monitoring(rollout, slots),
+                    progressDeadline(rollout)).flatMap(Optional::stream).map(WaitEntry::new).forEach(entries::add);
         }
-        return told;
+        return entries;
     }
 
     private Optional<WaitCondition> canary(Rollout rollout) {
         long until = rollout.getCanaryUntilClockMillis();
         return until > nowMillis
                 ? Optional.of(new WaitCondition(Gate.CANARY, "canary, promoted if all of it stays good", until,
-                        pauses.canary(rollout)))
+                        pauseText.describeCanary(rollout)))
                 : Optional.empty();
     }
 
@@ -118,39 +118,39 @@ public final class RolloutViews {
      * Returns the condition that blocks the next slot from starting; empty if no slot is left to start or all lanes are
      * simply busy.
      */
-    private Optional<WaitCondition> nextSlot(Service service, Rollout rollout, List<SlotView> slots) {
-        if (slots.stream().noneMatch(SlotView::toBegin)) {
+    private Optional<WaitCondition> nextSlotBlocker(Service service, Rollout rollout, List<SlotView> slots) {
+        if (slots.stream().noneMatch(SlotView::isPending)) {
             return Optional.empty();
         }
-        long inWork = slots.stream().filter(SlotView::inWork).count();
+        long inProgress = slots.stream().filter(SlotView::isInProgress).count();
         List<Long> delays = slots.stream().flatMap(slot -> slot.laneFreeAt().stream()).filter(at -> at > nowMillis)
                 .sorted()
                 .toList();
-        if (inWork + delays.size() >= lanes(rollout, slots.size())) {
+        if (inProgress + delays.size() >= lanes(rollout, slots.size())) {
             return delays.stream()
                     .findFirst()
-                    .map(at -> WaitCondition.until(Gate.DELAY, "delay", at, nowMillis).and(" until the next slot"));
+                    .map(at -> WaitCondition.until(Gate.DELAY, "delay", at, nowMillis).withSuffix(" until the next slot"));
         }
-        List<Slot> all = slots.stream().map(SlotView::slot).toList();
-        return inWork == 0 && service.hasMaxUnavailable()
-                && new DisruptionBudget(state, service, all, nowMillis).left() <= 0
+        List<Slot> allSlots = slots.stream().map(SlotView::slot).toList();
+        return inProgress == 0 && service.hasMaxUnavailable()
+                && new DisruptionBudget(state, service, allSlots, nowMillis).remaining() <= 0
                         ? Optional.of(new WaitCondition(Gate.MAX_UNAVAILABLE,
                                 "max-unavailable: too many slots are out of service to begin another"))
                         : Optional.empty();
     }
 
-    private Optional<WaitCondition> watch(Rollout rollout, List<SlotView> slots) {
+    private Optional<WaitCondition> monitoring(Rollout rollout, List<SlotView> slots) {
         long until = rollout.getWatchUntilClockMillis();
-        return slots.stream().noneMatch(SlotView::toMove) && until > nowMillis
+        return slots.stream().noneMatch(SlotView::isUnfinished) && until > nowMillis
                 ? Optional.of(WaitCondition.until(Gate.MONITOR, "monitor", until, nowMillis))
                 : Optional.empty();
     }
 
     private Optional<WaitCondition> progressDeadline(Rollout rollout) {
         long until = rollout.getProgressDeadlineClockMillis();
-        return until > 0 && until - nowMillis <= DEADLINE_NEAR_MILLIS && rollout.getWatchUntilClockMillis() <= nowMillis
+        return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS && rollout.getWatchUntilClockMillis() <= nowMillis
                 ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
-                        .and(" for a slot to get good"))
+                        .withSuffix(" for a slot to get good"))
                 : Optional.empty();
     }
 
@@ -159,37 +159,37 @@ public final class RolloutViews {
      * delay, followed by the final monitoring period.
      */
     private OptionalLong estimateMillis(Rollout rollout, List<SlotView> slots) {
-        if (!RolloutStates.underWay(rollout) || waitsForWord(rollout, slots.size())
-                || slots.stream().anyMatch(SlotView::stuck)) {
+        if (!RolloutStates.isInProgress(rollout) || needsApproval(rollout, slots.size())
+                || slots.stream().anyMatch(SlotView::isStuck)) {
             return OptionalLong.empty();
         }
-        long remaining = slots.stream().filter(SlotView::toMove).count();
+        long remaining = slots.stream().filter(SlotView::isUnfinished).count();
         if (remaining == 0) {
             return OptionalLong.of(Math.max(0, rollout.getWatchUntilClockMillis() - nowMillis));
         }
         UpdateConfig policy = rollout.getPolicy();
-        long minHealthy = MinHealthy.mostMillis(policy);
+        long minHealthy = MinHealthy.maxMillis(policy);
         OptionalLong start = startMillis(state, rollout, minHealthy);
         if (start.isEmpty()) {
             return OptionalLong.empty();
         }
         long delay = StateTime.millis(policy.getDelay());
         long lanes = Math.min(remaining, lanes(rollout, slots.size()));
-        long rounds = (remaining + lanes - 1) / lanes;
+        long batches = (remaining + lanes - 1) / lanes;
         // The monitoring period is at least as long as the last delay, so that delay is not added.
-        return OptionalLong.of(beforeNextMillis(rollout, slots) + rounds * (start.getAsLong() + minHealthy)
-                + (rounds - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
+        return OptionalLong.of(millisUntilNextSlot(rollout, slots) + batches * (start.getAsLong() + minHealthy)
+                + (batches - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
     }
 
     /**
      * Returns the remaining canary wait or, while no slot is in progress, the longer of that wait and the remaining
      * delay, because both elapse concurrently.
      */
-    private long beforeNextMillis(Rollout rollout, List<SlotView> slots) {
-        if (slots.stream().anyMatch(SlotView::inWork)) {
-            return Stage.ahead(rollout, rollout.getPolicy(), slots.size())
+    private long millisUntilNextSlot(Rollout rollout, List<SlotView> slots) {
+        if (slots.stream().anyMatch(SlotView::isInProgress)) {
+            return Stage.upcoming(rollout, rollout.getPolicy(), slots.size())
                     .stream()
-                    .anyMatch(stage -> passedByItself(stage, rollout.getPolicy()))
+                    .anyMatch(stage -> passesAutomatically(stage, rollout.getPolicy()))
                             ? StateTime.millis(rollout.getPolicy().getCanaryWait())
                             : 0;
         }
@@ -203,13 +203,13 @@ public final class RolloutViews {
     }
 
     /** True if the rollout will pause for a user's approval, which takes an unknown time. */
-    private static boolean waitsForWord(Rollout rollout, int slots) {
-        return Stage.ahead(rollout, rollout.getPolicy(), slots)
+    private static boolean needsApproval(Rollout rollout, int slots) {
+        return Stage.upcoming(rollout, rollout.getPolicy(), slots)
                 .stream()
-                .anyMatch(stage -> stage.slots() < slots && !passedByItself(stage, rollout.getPolicy()));
+                .anyMatch(stage -> stage.slots() < slots && !passesAutomatically(stage, rollout.getPolicy()));
     }
 
-    static boolean passedByItself(Stage stage, UpdateConfig policy) {
+    static boolean passesAutomatically(Stage stage, UpdateConfig policy) {
         return stage.cause() == PauseCause.PAUSE_CAUSE_CANARY && StateTime.millis(policy.getCanaryWait()) > 0;
     }
 
@@ -218,18 +218,18 @@ public final class RolloutViews {
      * task starts.
      */
     static OptionalLong startMillis(ClusterState state, Rollout rollout, long minHealthyMillis) {
-        List<Long> taken = rollout.getSlotsList()
+        List<Long> durations = rollout.getSlotsList()
                 .stream()
                 .filter(slot -> slot.getGood() && slot.getStartedClockMillis() > 0)
                 .map(slot -> slot.getSettledClockMillis() - slot.getStartedClockMillis() - minHealthyMillis)
                 .map(millis -> Math.max(0, millis))
                 .sorted()
                 .toList();
-        return taken.isEmpty()
+        return durations.isEmpty()
                 ? RecentStarts.medianMillis(state, rollout.getServiceId()).stream()
                         .map(start -> start + shutdownDelayMillis(state, rollout))
                         .findFirst()
-                : OptionalLong.of(taken.get(taken.size() / 2));
+                : OptionalLong.of(durations.get(durations.size() / 2));
     }
 
     /** A stop-first replacement includes the shutdown delay, unless all slots stop together. */

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /** Traces a problem to its origin: when it began, and which other problems caused it. */
 final class RootCauses {
 
-    private static final int MOST = 6;
+    private static final int MAX_ORIGINS = 6;
 
     private final ClusterState state;
     private final ManagerObservations managers;
@@ -38,34 +38,34 @@ final class RootCauses {
     Optional<Timestamp> since(Cause cause) {
         return switch (cause) {
             case Cause.Leaderless _ -> managers.leaderlessSince().map(RootCauses::timestamp);
-            case Cause.SilentManager(var _, Instant since) -> Optional.of(timestamp(since));
-            case Cause.ClosedNode(Node node, var _) -> downSince(node);
-            case Cause.NodeAway(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
+            case Cause.UnreachableManager(var _, Instant since) -> Optional.of(timestamp(since));
+            case Cause.UnavailableNode(Node node, var _) -> downSince(node);
+            case Cause.NodeDown(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
             case Cause.Draining(var _, var tasks) -> tasks.stream()
-                    .flatMap(task -> task.behind().flatMap(this::since).stream())
+                    .flatMap(task -> task.blockedBy().flatMap(this::since).stream())
                     .min(Timestamps.comparator());
             case Cause.AvoidedNode(var _, var _, Task failed) -> Optional.of(failed.getStatus().getAt());
-            case Cause.Unplaced(var _, Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
+            case Cause.Unschedulable(var _, Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
             case Cause.DataInUse(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
-            case Cause.DataAway(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
-            case Cause.Failed failed -> Optional.of(firstOfRow(failed.task(), failed.inARow()).getStatus().getAt());
-            case Cause.GivenUp(Task task) -> Optional.of(task.getStatus().getAt());
-            case Cause.Slow(Task task) -> Optional.of(task.getStatus().getAt());
-            case Cause.Stopped(var _, var _, Rollout rollout) -> RolloutStates.pausedAt(rollout)
+            case Cause.DataUnavailable(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
+            case Cause.Failed failed -> Optional.of(firstFailure(failed.task(), failed.consecutiveRestarts()).getStatus().getAt());
+            case Cause.NotRestarted(Task task) -> Optional.of(task.getStatus().getAt());
+            case Cause.SlowStart(Task task) -> Optional.of(task.getStatus().getAt());
+            case Cause.RolloutStopped(var _, var _, Rollout rollout) -> RolloutStates.pausedAt(rollout)
                     .or(() -> Optional.of(rollout).filter(Rollout::hasCompletedAt).map(Rollout::getCompletedAt));
             case Cause.Deployment(var _, var _, var rollout) ->
                     Optional.of(rollout.hasEndedAt() ? rollout.getEndedAt() : rollout.getStartedAt());
-            case Cause.Remains(var service, var _) -> Optional.of(service.getMeta().getUpdatedAt());
-            case Cause.RootOutOfTime _,Cause.Detour _,Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.Nowhere _ ->
+            case Cause.RemovalPending(var service, var _) -> Optional.of(service.getMeta().getUpdatedAt());
+            case Cause.RootNotValid _,Cause.ConflictingRoute _,Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.NoEligibleNodes _ ->
                     Optional.empty();
         };
     }
 
     /** Returns the oldest retained task of the consecutive failures that end with the given task. */
-    private Task firstOfRow(Task failed, int inARow) {
-        return inARow < 2
+    private Task firstFailure(Task failed, int consecutiveRestarts) {
+        return consecutiveRestarts < 2
                 ? failed
-                : state.task(failed.getPredecessorId()).map(before -> firstOfRow(before, inARow - 1)).orElse(failed);
+                : state.task(failed.getPredecessorId()).map(predecessor -> firstFailure(predecessor, consecutiveRestarts - 1)).orElse(failed);
     }
 
     private static Optional<Timestamp> downSince(Node node) {
@@ -82,36 +82,36 @@ final class RootCauses {
 
     List<Origin> of(Cause cause) {
         Stream<Origin> origins = switch (cause) {
-            case Cause.DataAway(var _, Optional<Node> holder) -> closed(holder.stream());
-            case Cause.NodeAway(Task task) -> closed(state.node(task.getNodeId()).stream());
-            case Cause.Unplaced(var _, var _, var refusing) ->
-                    closed(refusing.stream().filter(node -> node.lasting().isEmpty()).map(RejectedNode::node));
-            case Cause.Nowhere(ProblemKind trouble, var _, var _) when trouble == ProblemKind.NODES_NOT_IN_USE ->
-                    closed(ClusterCapacity.candidates(state).stream());
-            case Cause.Remains(var _, var tasks) -> closed(tasks.stream()
-                    .filter(task -> EffectiveTaskState.lost(state, task))
+            case Cause.DataUnavailable(var _, Optional<Node> holder) -> unavailableNodes(holder.stream());
+            case Cause.NodeDown(Task task) -> unavailableNodes(state.node(task.getNodeId()).stream());
+            case Cause.Unschedulable(var _, var _, var rejectedNodes) ->
+                    unavailableNodes(rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty()).map(RejectedNode::node));
+            case Cause.NoEligibleNodes(ProblemKind problem, var _, var _) when problem == ProblemKind.NODES_NOT_IN_USE ->
+                    unavailableNodes(ClusterCapacity.candidates(state).stream());
+            case Cause.RemovalPending(var _, var tasks) -> unavailableNodes(tasks.stream()
+                    .filter(task -> EffectiveTaskState.isLost(state, task))
                     .flatMap(task -> state.node(task.getNodeId()).stream()));
             // An unschedulable successor is a consequence of the drain, not its cause, so only failing tasks count.
             case Cause.Draining(var _, var tasks) ->
-                    tasks.stream().flatMap(task -> task.behind().stream()).flatMap(this::failing);
+                    tasks.stream().flatMap(task -> task.blockedBy().stream()).flatMap(this::failingTask);
             default -> Stream.empty();
         };
-        return origins.distinct().sorted(Comparator.comparing(Origin::getName)).limit(MOST).toList();
+        return origins.distinct().sorted(Comparator.comparing(Origin::getName)).limit(MAX_ORIGINS).toList();
     }
 
-    private static Stream<Origin> closed(Stream<Node> nodes) {
+    private static Stream<Origin> unavailableNodes(Stream<Node> nodes) {
         return nodes.flatMap(node -> NodeUnavailability.of(node)
-                .map(why -> Origin.newBuilder()
+                .map(reason -> Origin.newBuilder()
                         .setSubject(Subject.NODE)
                         .setId(node.getId())
                         .setName(node.getName())
-                        .setCause(new Cause.ClosedNode(node, why).trouble().code())
-                        .setWords(why.of(node.getName()))
+                        .setCause(new Cause.UnavailableNode(node, reason).problem().code())
+                        .setWords(reason.of(node.getName()))
                         .build())
                 .stream());
     }
 
-    private Stream<Origin> failing(Cause cause) {
+    private Stream<Origin> failingTask(Cause cause) {
         if (!(cause instanceof Cause.Failed failed)) {
             return Stream.empty();
         }
@@ -120,7 +120,7 @@ final class RootCauses {
                 .setSubject(Subject.TASK)
                 .setId(failed.task().getId())
                 .setName(name)
-                .setCause(failed.trouble().code())
+                .setCause(failed.problem().code())
                 .setWords(name + " does not come to run")
                 .build());
     }

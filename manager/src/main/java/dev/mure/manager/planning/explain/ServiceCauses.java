@@ -23,7 +23,7 @@ import java.util.Optional;
 final class ServiceCauses {
 
     /** Time allowed for stopping a task, in addition to its stop grace period. */
-    private static final long TIMEOUT_MILLIS = 10_000;
+    private static final long STOP_MARGIN_MILLIS = 10_000;
 
     private final ClusterState state;
     private final long nowMillis;
@@ -35,35 +35,35 @@ final class ServiceCauses {
 
     Optional<Cause> of(Service service) {
         if (service.getRemoved()) {
-            return remains(service);
+            return pendingRemoval(service);
         }
-        String nowhere = state.countOfService(service.getId()) == 0 ? new TaskProblem(state).withoutNodes(service) : "";
-        return nowhere.isEmpty()
-                ? state.rollout(service.getId()).flatMap(rollout -> stopped(service, rollout))
-                : Optional.of(new Cause.Nowhere(whyNowhere(service), service, nowhere));
+        String noNodesReason = state.taskCountOfService(service.getId()) == 0 ? new TaskProblem(state).noNodesReason(service) : "";
+        return noNodesReason.isEmpty()
+                ? state.rollout(service.getId()).flatMap(rollout -> stoppedRollout(service, rollout))
+                : Optional.of(new Cause.NoEligibleNodes(classifyNoNodes(service), service, noNodesReason));
     }
 
-    private ProblemKind whyNowhere(Service service) {
+    private ProblemKind classifyNoNodes(Service service) {
         List<Node> nodes = ClusterCapacity.candidates(state);
         Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
-        List<Node> met = nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::metBy).toList();
-        if (met.isEmpty()) {
+        List<Node> matching = nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::isMetBy).toList();
+        if (matching.isEmpty()) {
             return nodes.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET;
         }
-        return met.stream().anyMatch(Platforms.of(revision)::metBy)
+        return matching.stream().anyMatch(Platforms.of(revision)::isMetBy)
                 ? ProblemKind.NODES_NOT_IN_USE
                 : ProblemKind.PLATFORM_NOT_MET;
     }
 
-    private Optional<Cause> remains(Service service) {
-        long since = Timestamps.toMillis(StateTime.wallTime(state, nowMillis))
+    private Optional<Cause> pendingRemoval(Service service) {
+        long elapsed = Timestamps.toMillis(StateTime.wallTime(state, nowMillis))
                 - Timestamps.toMillis(service.getMeta().getUpdatedAt());
-        List<Task> slow = state.tasksOfService(service.getId())
+        List<Task> overdue = state.tasksOfService(service.getId())
                 .stream()
-                .filter(task -> !TaskStates.ended(task) && since >= TIMEOUT_MILLIS + HeldStops.longestMillis(service)
+                .filter(task -> !TaskStates.isTerminal(task) && elapsed >= STOP_MARGIN_MILLIS + HeldStops.maxStopDelayMillis(service)
                         + graceMillis(task))
                 .toList();
-        return slow.isEmpty() ? Optional.empty() : Optional.of(new Cause.Remains(service, slow));
+        return overdue.isEmpty() ? Optional.empty() : Optional.of(new Cause.RemovalPending(service, overdue));
     }
 
     private long graceMillis(Task task) {
@@ -72,18 +72,18 @@ final class ServiceCauses {
                 .orElse(0L);
     }
 
-    private Optional<Cause> stopped(Service service, Rollout rollout) {
-        boolean back = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
+    private Optional<Cause> stoppedRollout(Service service, Rollout rollout) {
+        boolean rolledBack = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
-        if (back && rollout.hasFailure()) {
-            return Optional.of(new Cause.Stopped(ProblemKind.ROLLED_BACK, service, rollout));
+        if (rolledBack && rollout.hasFailure()) {
+            return Optional.of(new Cause.RolloutStopped(ProblemKind.ROLLED_BACK, service, rollout));
         }
-        return RolloutStates.paused(rollout)
-                ? Optional.of(new Cause.Stopped(trouble(rollout.getPauseCause()), service, rollout))
+        return RolloutStates.isPaused(rollout)
+                ? Optional.of(new Cause.RolloutStopped(classifyPause(rollout.getPauseCause()), service, rollout))
                 : Optional.empty();
     }
 
-    private static ProblemKind trouble(PauseCause cause) {
+    private static ProblemKind classifyPause(PauseCause cause) {
         return switch (cause) {
             case PAUSE_CAUSE_FAILURE -> ProblemKind.UPDATE_FAILED;
             case PAUSE_CAUSE_NO_PROGRESS -> ProblemKind.UPDATE_STUCK;

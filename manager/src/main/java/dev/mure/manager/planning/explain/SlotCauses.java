@@ -30,12 +30,12 @@ import java.util.function.Supplier;
 final class SlotCauses {
 
     /** A start that takes longer than this is reported. */
-    private static final long TIMEOUT_MILLIS = 15_000;
+    private static final long SLOW_START_MILLIS = 15_000;
     /** Time that a task must run after several consecutive restarts before these are no longer reported. */
-    private static final long STEADY_MILLIS = 30_000;
-    private static final int LOOP = 2;
+    private static final long STABLE_RUN_MILLIS = 30_000;
+    private static final int CRASH_LOOP_RESTARTS = 2;
     /** The problems for permanent placement failures on nodes that meet the constraints, in reporting order. */
-    private static final Map<PlacementFailure, ProblemKind> LASTING = new EnumMap<>(Map.of(
+    private static final Map<PlacementFailure, ProblemKind> PERMANENT_PROBLEMS = new EnumMap<>(Map.of(
             PlacementFailure.PLATFORM, ProblemKind.PLATFORM_NOT_MET,
             PlacementFailure.OLDER_AGENT, ProblemKind.OLDER_AGENT,
             PlacementFailure.UNSUPPORTED, ProblemKind.NOT_SUPPORTED,
@@ -44,86 +44,86 @@ final class SlotCauses {
 
     private final ClusterState state;
     private final long nowMillis;
-    private final DataLocator data;
+    private final DataLocator dataLocator;
     private final RemovalFence fence;
-    private final TaskProblem troubles;
+    private final TaskProblem taskProblems;
     /** Created lazily, only if a task is unschedulable, because it scans all nodes. */
-    private final Supplier<Function<Task, List<RejectedNode>>> refusing;
+    private final Supplier<Function<Task, List<RejectedNode>>> rejectedNodes;
     /** Caches the causes of unschedulable tasks, because thousands may wait for the same reason. */
-    private final Map<String, Cause> waiting = new HashMap<>();
+    private final Map<String, Cause> unschedulableCache = new HashMap<>();
 
     SlotCauses(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
-        this.data = new DataLocator(state);
+        this.dataLocator = new DataLocator(state);
         this.fence = new RemovalFence(state);
-        this.troubles = new TaskProblem(state);
-        this.refusing = new Supplier<>() {
-            private Optional<Function<Task, List<RejectedNode>>> made = Optional.empty();
+        this.taskProblems = new TaskProblem(state);
+        this.rejectedNodes = new Supplier<>() {
+            private Optional<Function<Task, List<RejectedNode>>> cached = Optional.empty();
 
             @Override
             public Function<Task, List<RejectedNode>> get() {
-                made = made.or(() -> Optional.of(Scheduler.refusing(state, nowMillis)));
-                return made.orElseThrow();
+                cached = cached.or(() -> Optional.of(Scheduler.rejectedNodes(state, nowMillis)));
+                return cached.orElseThrow();
             }
         };
     }
 
     /** Returns the slot's problem; empty if the slot has converged or is converging normally. */
     Optional<Cause> of(Slot slot) {
-        List<Task> wanted = slot.wanted();
-        if (wanted.isEmpty()) {
-            return slot.last().filter(last -> !troubles.of(last).isEmpty()).map(Cause.GivenUp::new);
+        List<Task> desired = slot.desiredTasks();
+        if (desired.isEmpty()) {
+            return slot.lastDesired().filter(last -> !taskProblems.describe(last).isEmpty()).map(Cause.NotRestarted::new);
         }
-        Task youngest = wanted.getLast();
+        Task newest = desired.getLast();
         // A held-back successor may have no problem of its own while its predecessor has one.
-        return of(youngest).or(() -> youngest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+        return of(newest).or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Optional.empty()
-                : of(wanted.getFirst()));
+                : of(desired.getFirst()));
     }
 
     /** Returns the problem of a task whose desired state is READY or RUNNING. */
     private Optional<Cause> of(Task task) {
-        if (EffectiveTaskState.lost(state, task)) {
-            return Optional.of(new Cause.NodeAway(task));
+        if (EffectiveTaskState.isLost(state, task)) {
+            return Optional.of(new Cause.NodeDown(task));
         }
-        if (EffectiveTaskState.unassigned(task) && !task.getStatus().getError().isEmpty()) {
-            return Optional.of(waiting.computeIfAbsent(task.getServiceId() + '/' + task.getRevision() + '/'
-                    + task.getOnlyNodeId() + '/' + task.getStatus().getError(), _ -> unplaced(task)));
+        if (EffectiveTaskState.isUnassigned(task) && !task.getStatus().getError().isEmpty()) {
+            return Optional.of(unschedulableCache.computeIfAbsent(task.getServiceId() + '/' + task.getRevision() + '/'
+                    + task.getOnlyNodeId() + '/' + task.getStatus().getError(), _ -> unschedulable(task)));
         }
-        if (EffectiveTaskState.waitsForRegistry(task)) {
-            return Optional.of(new Cause.Failed(FailureClassifier.of(task), task, 0, 0));
+        if (EffectiveTaskState.isWaitingForRegistry(task)) {
+            return Optional.of(new Cause.Failed(FailureClassifier.classify(task), task, 0, 0));
         }
         Optional<Cause> fenced = fence.blockerOf(task).map(blocker -> new Cause.DataInUse(task, blocker));
         if (fenced.isPresent()) {
             return fenced;
         }
-        Optional<Task> before = failedBefore(state, task);
-        if (TaskStates.running(task)) {
-            return before.filter(_ -> isUnsteady(task, nowMillis)).map(failed -> failure(failed, task));
+        Optional<Task> predecessor = failedPredecessor(state, task);
+        if (TaskStates.isRunning(task)) {
+            return predecessor.filter(_ -> mayBeCrashLooping(task, nowMillis)).map(failed -> failure(failed, task));
         }
-        if (before.isPresent()) {
-            return before.map(failed -> failure(failed, task));
+        if (predecessor.isPresent()) {
+            return predecessor.map(failed -> failure(failed, task));
         }
         if (!task.getStatus().getError().isEmpty()) {
-            return Optional.of(new Cause.Failed(FailureClassifier.of(task), task, 0, 0));
+            return Optional.of(new Cause.Failed(FailureClassifier.classify(task), task, 0, 0));
         }
         if (task.hasRestart() && state.task(task.getPredecessorId()).isEmpty()) {
             return Optional.of(failure(task, task));
         }
-        return isSlow(task) ? Optional.of(new Cause.Slow(task)) : Optional.empty();
+        return isSlow(task) ? Optional.of(new Cause.SlowStart(task)) : Optional.empty();
     }
 
     /** True if a running task may be just another iteration of a crash loop. */
-    static boolean isUnsteady(Task task, long nowMillis) {
-        return task.getRestart().getInARow() >= LOOP
-                && nowMillis - task.getStatus().getRunningClockMillis() < STEADY_MILLIS;
+    static boolean mayBeCrashLooping(Task task, long nowMillis) {
+        return task.getRestart().getInARow() >= CRASH_LOOP_RESTARTS
+                && nowMillis - task.getStatus().getRunningClockMillis() < STABLE_RUN_MILLIS;
     }
 
     /** Returns the terminated predecessor that this task is a restart of, if any. */
-    static Optional<Task> failedBefore(ClusterState state, Task task) {
+    static Optional<Task> failedPredecessor(ClusterState state, Task task) {
         return task.hasRestart()
-                ? state.task(task.getPredecessorId()).filter(before -> switch (before.getStatus().getState()) {
+                ? state.task(task.getPredecessorId()).filter(predecessor -> switch (predecessor.getStatus().getState()) {
                     case TASK_STATE_FAILED, TASK_STATE_REJECTED, TASK_STATE_COMPLETE -> true;
                     default -> false;
                 })
@@ -131,9 +131,9 @@ final class SlotCauses {
     }
 
     private Cause failure(Task failed, Task next) {
-        long at = RestartDelay.endMillis(state, next);
-        return new Cause.Failed(FailureClassifier.of(failed), failed, next.getRestart().getInARow(),
-                at > nowMillis ? at : 0);
+        long retryAt = RestartDelay.endMillis(state, next);
+        return new Cause.Failed(FailureClassifier.classify(failed), failed, next.getRestart().getInARow(),
+                retryAt > nowMillis ? retryAt : 0);
     }
 
     /**
@@ -141,28 +141,28 @@ final class SlotCauses {
      * not slow.
      */
     private boolean isSlow(Task task) {
-        boolean prepares = TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY);
+        boolean preparing = TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY);
         boolean mayStart = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && state.task(task.getDesired().getStartAfterStopOf()).map(TaskStates::ended).orElse(true);
-        return !EffectiveTaskState.unassigned(task) && (prepares || mayStart)
-                && nowMillis - task.getStatus().getClockMillis() >= TIMEOUT_MILLIS;
+                && state.task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal).orElse(true);
+        return !EffectiveTaskState.isUnassigned(task) && (preparing || mayStart)
+                && nowMillis - task.getStatus().getClockMillis() >= SLOW_START_MILLIS;
     }
 
-    private Cause unplaced(Task task) {
-        Optional<SortedSet<String>> holders = data.of(task).only();
+    private Cause unschedulable(Task task) {
+        Optional<SortedSet<String>> holders = dataLocator.of(task).required();
         if (holders.isPresent()) {
-            List<Node> known = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
-            if (known.stream().noneMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node))) {
-                return new Cause.DataAway(task, known.stream().findFirst());
+            List<Node> holderNodes = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
+            if (holderNodes.stream().noneMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node))) {
+                return new Cause.DataUnavailable(task, holderNodes.stream().findFirst());
             }
         }
-        List<RejectedNode> nodes = refusing.get().apply(task);
-        return new Cause.Unplaced(trouble(nodes), task, nodes);
+        List<RejectedNode> nodes = rejectedNodes.get().apply(task);
+        return new Cause.Unschedulable(classify(nodes), task, nodes);
     }
 
     private boolean meetsConstraints(Task task, Node node) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> !Constraints.met(revision.getTask().getPlacement(), node))
+                .filter(revision -> !Constraints.areMet(revision.getTask().getPlacement(), node))
                 .isEmpty();
     }
 
@@ -170,29 +170,29 @@ final class SlotCauses {
      * Picks the placement failure that is closest to being resolved, preferring nodes that would fit if they were empty
      * and active.
      */
-    private static ProblemKind trouble(List<RejectedNode> refusing) {
-        List<RejectedNode> suitable = refusing.stream().filter(node -> node.lasting().isEmpty()).toList();
+    private static ProblemKind classify(List<RejectedNode> rejectedNodes) {
+        List<RejectedNode> suitable = rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty()).toList();
         if (suitable.isEmpty()) {
-            return LASTING.entrySet()
+            return PERMANENT_PROBLEMS.entrySet()
                     .stream()
-                    .filter(rule -> any(refusing, rule.getKey()))
+                    .filter(rule -> anyFailsWith(rejectedNodes, rule.getKey()))
                     .map(Map.Entry::getValue)
                     .findFirst()
-                    .orElse(refusing.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET);
+                    .orElse(rejectedNodes.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET);
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.HOST_PORT)) {
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.HOST_PORT)) {
             return ProblemKind.PORT_TAKEN;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.MAX_REPLICAS)) {
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.MAX_REPLICAS)) {
             return ProblemKind.MAX_REPLICAS_REACHED;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.ADDRESS)) {
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.ADDRESS)) {
             return ProblemKind.NO_ADDRESS;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.VOLUME)) {
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.VOLUME)) {
             return ProblemKind.VOLUME_BEING_REMOVED;
         }
-        if (suitable.stream().anyMatch(node -> node.obstacle() == PlacementFailure.DATA_IN_USE)) {
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.DATA_IN_USE)) {
             return ProblemKind.DATA_IN_USE;
         }
         List<ResourceShortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
@@ -205,7 +205,7 @@ final class SlotCauses {
                 .orElse(ProblemKind.NODES_NOT_IN_USE);
     }
 
-    private static boolean any(List<RejectedNode> refusing, PlacementFailure lasting) {
-        return refusing.stream().anyMatch(node -> node.lasting().filter(lasting::equals).isPresent());
+    private static boolean anyFailsWith(List<RejectedNode> rejectedNodes, PlacementFailure permanentFailure) {
+        return rejectedNodes.stream().anyMatch(node -> node.permanentFailure().filter(permanentFailure::equals).isPresent());
     }
 }

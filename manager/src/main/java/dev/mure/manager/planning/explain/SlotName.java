@@ -16,10 +16,10 @@ public final class SlotName {
 
     public static String of(ClusterState state, Task task) {
         Optional<Service> service = state.service(task.getServiceId());
-        return service.map(Service::getName).orElse("?") + '.' + place(state, task);
+        return service.map(Service::getName).orElse("?") + '.' + suffix(state, task);
     }
 
-    private static String place(ClusterState state, Task task) {
+    private static String suffix(ClusterState state, Task task) {
         return task.getOnlyNodeId().isEmpty()
                 ? Integer.toString(task.getSlot())
                 : state.node(task.getOnlyNodeId()).map(Node::getName).orElse(task.getOnlyNodeId());

@@ -22,7 +22,7 @@ import java.util.Optional;
  *
  * @param newTask the newest task that is desired, matches the current spec and has not terminated
  */
-record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> fresh, boolean dirty,
+record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> newTask, boolean dirty,
         Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
 
     /** Returns the views of all slots of a service, sorted by number. */
@@ -39,65 +39,65 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> f
 
     private static SlotView of(ClusterState state, Service service, CurrentSpec target, Slot slot,
             Optional<SlotProgress> progress, UpdateConfig policy, long nowMillis) {
-        List<Task> wanted = slot.wanted();
-        Optional<Task> fresh = wanted.stream()
-                .filter(task -> target.clean(task) && EffectiveTaskState.holds(state, task))
+        List<Task> desired = slot.desiredTasks();
+        Optional<Task> newTask = desired.stream()
+                .filter(task -> target.isUpToDate(task) && EffectiveTaskState.holdsSlot(state, task))
                 .reduce((older, newer) -> newer);
-        boolean dirty = wanted.isEmpty()
-                ? slot.last().filter(last -> !target.clean(last)).isPresent()
-                : wanted.stream().anyMatch(task -> !target.clean(task));
-        return new SlotView(state, service, slot, fresh, dirty, progress, policy, nowMillis);
+        boolean dirty = desired.isEmpty()
+                ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
+                : desired.stream().anyMatch(task -> !target.isUpToDate(task));
+        return new SlotView(state, service, slot, newTask, dirty, progress, policy, nowMillis);
     }
 
     /**
      * True if the slot runs the current spec and is healthy, on the first attempt or after a failure, or if its task is
      * up to date and has terminated permanently.
      */
-    boolean done() {
-        return !toMove() && (slot.wanted().isEmpty() || fresh.filter(this::good).isPresent());
+    boolean isDone() {
+        return !isUnfinished() && (slot.desiredTasks().isEmpty() || newTask.filter(this::isHealthy).isPresent());
     }
 
-    private boolean good(Task task) {
-        boolean seen = progress.filter(SlotView::begun).map(SlotProgress::getGood).orElse(true);
-        return TaskStates.running(task) && (seen || goodAt(task) <= nowMillis);
+    private boolean isHealthy(Task task) {
+        boolean recordedHealthy = progress.filter(SlotView::hasStarted).map(SlotProgress::getGood).orElse(true);
+        return TaskStates.isRunning(task) && (recordedHealthy || healthyAt(task) <= nowMillis);
     }
 
     /** Returns the state time at which the new task counts as healthy, provided that it keeps running. */
-    long goodAt(Task task) {
+    long healthyAt(Task task) {
         long started = progress.map(SlotProgress::getStartedClockMillis).orElse(0L);
         return Math.max(started, task.getStatus().getRunningClockMillis()) + MinHealthy.millis(state, policy, task);
     }
 
     /** True if the rollout has not finished with the slot. */
-    boolean toMove() {
-        return dirty || inWork();
+    boolean isUnfinished() {
+        return dirty || isInProgress();
     }
 
-    boolean inWork() {
+    boolean isInProgress() {
         return progress.filter(SlotView::hasLane).isPresent();
     }
 
-    static boolean hasLane(SlotProgress known) {
-        return begun(known) && known.getSettledClockMillis() == 0;
+    static boolean hasLane(SlotProgress entry) {
+        return hasStarted(entry) && entry.getSettledClockMillis() == 0;
     }
 
     /** True if the slot must be replaced and its replacement has not started. */
-    boolean toBegin() {
-        return dirty && progress.filter(SlotView::begun).isEmpty();
+    boolean isPending() {
+        return dirty && progress.filter(SlotView::hasStarted).isEmpty();
     }
 
     /** Returns the state time at which the lane of a settled slot becomes free. */
     Optional<Long> laneFreeAt() {
-        return progress.filter(known -> begun(known) && known.getSettledClockMillis() > 0)
-                .map(known -> known.getSettledClockMillis() + StateTime.millis(policy.getDelay()));
+        return progress.filter(entry -> hasStarted(entry) && entry.getSettledClockMillis() > 0)
+                .map(entry -> entry.getSettledClockMillis() + StateTime.millis(policy.getDelay()));
     }
 
-    private static boolean begun(SlotProgress known) {
-        return known.getStartedClockMillis() > 0;
+    private static boolean hasStarted(SlotProgress entry) {
+        return entry.getStartedClockMillis() > 0;
     }
 
     /** True if the new task has no node, so that its start time is unpredictable. */
-    boolean stuck() {
-        return inWork() && fresh.filter(EffectiveTaskState::unassigned).isPresent();
+    boolean isStuck() {
+        return isInProgress() && newTask.filter(EffectiveTaskState::isUnassigned).isPresent();
     }
 }

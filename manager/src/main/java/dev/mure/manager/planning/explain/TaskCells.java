@@ -29,11 +29,11 @@ public final class TaskCells {
      *
      * @param slotsInProgress the slots that a rollout has started and that are not healthy yet
      */
-    private record Wanted(CurrentSpec spec, Set<Integer> inWork) {}
+    private record ServiceTarget(CurrentSpec spec, Set<Integer> slotsInProgress) {}
 
     private final ClusterState state;
     private final long nowMillis;
-    private final Map<String, Optional<Wanted>> byService = new HashMap<>();
+    private final Map<String, Optional<ServiceTarget>> byService = new HashMap<>();
 
     /**
      * Creates the cells for one snapshot of the state.
@@ -47,55 +47,55 @@ public final class TaskCells {
 
     /** Returns the cell of any task; unspecified unless the task represents its slot or is still running. */
     public Cell of(Task task) {
-        boolean counts = EffectiveTaskState.runs(state, task) || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
-                .standing()
-                .filter(standing -> standing.getId().equals(task.getId()))
+        boolean shown = EffectiveTaskState.isRunning(state, task) || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
+                .representative()
+                .filter(representative -> representative.getId().equals(task.getId()))
                 .isPresent();
-        return counts ? ofStanding(task) : Cell.CELL_UNSPECIFIED;
+        return shown ? ofRepresentative(task) : Cell.CELL_UNSPECIFIED;
     }
 
     /** Returns the cell of a task that is known to represent its slot. */
-    public Cell ofStanding(Task task) {
-        if (EffectiveTaskState.lost(state, task)) {
+    public Cell ofRepresentative(Task task) {
+        if (EffectiveTaskState.isLost(state, task)) {
             return Cell.CELL_LOST;
         }
-        if (TaskStates.running(task)) {
-            return running(task);
+        if (TaskStates.isRunning(task)) {
+            return ofRunning(task);
         }
-        if (TaskStates.ended(task)) {
-            return EffectiveTaskState.accomplished(state, task)
+        if (TaskStates.isTerminal(task)) {
+            return EffectiveTaskState.hasSucceeded(state, task)
                     ? Cell.CELL_COMPLETED
                     : task.getStatus().getState() == TaskState.TASK_STATE_SHUTDOWN
                             ? Cell.CELL_WAITING
                             : Cell.CELL_FAILED;
         }
-        boolean refused = EffectiveTaskState.unassigned(task) && !task.getStatus().getError().isEmpty();
-        if (!refused && followsFailure(task)) {
+        boolean unschedulable = EffectiveTaskState.isUnassigned(task) && !task.getStatus().getError().isEmpty();
+        if (!unschedulable && followsFailure(task)) {
             return Cell.CELL_FAILED;
         }
-        return EffectiveTaskState.unassigned(task) ? Cell.CELL_WAITING : Cell.CELL_STARTING;
+        return EffectiveTaskState.isUnassigned(task) ? Cell.CELL_WAITING : Cell.CELL_STARTING;
     }
 
     /** A missing predecessor counts as a failure, because the minimum task history limit prunes it immediately. */
     private boolean followsFailure(Task task) {
-        return task.hasRestart() && (SlotCauses.failedBefore(state, task).isPresent()
+        return task.hasRestart() && (SlotCauses.failedPredecessor(state, task).isPresent()
                 || state.task(task.getPredecessorId()).isEmpty());
     }
 
-    private Cell running(Task task) {
-        Optional<Wanted> wanted = byService.computeIfAbsent(task.getServiceId(),
-                id -> state.service(id).map(this::wanted));
-        if (wanted.isEmpty() || !wanted.get().spec.clean(task)) {
+    private Cell ofRunning(Task task) {
+        Optional<ServiceTarget> target = byService.computeIfAbsent(task.getServiceId(),
+                id -> state.service(id).map(this::targetOf));
+        if (target.isEmpty() || !target.get().spec.isUpToDate(task)) {
             return Cell.CELL_OLDER;
         }
-        boolean doubtful = wanted.get().inWork.contains(task.getSlot())
-                || (SlotCauses.isUnsteady(task, nowMillis) && SlotCauses.failedBefore(state, task).isPresent());
-        return doubtful ? Cell.CELL_STARTING : Cell.CELL_RUNS;
+        boolean unconfirmed = target.get().slotsInProgress.contains(task.getSlot())
+                || (SlotCauses.mayBeCrashLooping(task, nowMillis) && SlotCauses.failedPredecessor(state, task).isPresent());
+        return unconfirmed ? Cell.CELL_STARTING : Cell.CELL_RUNS;
     }
 
-    private Wanted wanted(Service service) {
-        return new Wanted(new CurrentSpec(state, service), state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout))
+    private ServiceTarget targetOf(Service service) {
+        return new ServiceTarget(new CurrentSpec(state, service), state.rollout(service.getId())
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
                 .stream()
                 .flatMap(rollout -> rollout.getSlotsList().stream())
                 .filter(SlotView::hasLane)

@@ -33,7 +33,7 @@ import java.util.Set;
 public final class TaskProblem {
 
     /** With a task history limit of 1, the predecessor is pruned as soon as its replacement is created. */
-    static final String FORGOTTEN = "why it ended is not known any more: the task history limit is 1";
+    static final String PREDECESSOR_PRUNED = "why it ended is not known any more: the task history limit is 1";
 
     private final ClusterState state;
     private final RemovalFence fence;
@@ -46,38 +46,38 @@ public final class TaskProblem {
     }
 
     /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
-    public String of(Task task) {
-        if (TaskStates.wanted(task)) {
-            return EffectiveTaskState.lost(state, task) ? "its node is down" : whyItWaits(task) + whyNobodyCalls(task);
+    public String describe(Task task) {
+        if (TaskStates.isDesired(task)) {
+            return EffectiveTaskState.isLost(state, task) ? "its node is down" : waitReason(task) + noTrafficReason(task);
         }
-        String late = HeldStops.whyLate(state, task);
-        if (!late.isEmpty()) {
-            return late;
+        String stopDelayReason = HeldStops.delayReason(state, task);
+        if (!stopDelayReason.isEmpty()) {
+            return stopDelayReason;
         }
-        String ended = isLastOfItsSlot(task) && !EffectiveTaskState.accomplished(state, task) ? whyItStaysEnded(task) : "";
-        return ended.isEmpty() && FailingNodes.failed(task) && isAvoided(task)
+        String reason = isLastOfItsSlot(task) && !EffectiveTaskState.hasSucceeded(state, task) ? notRestartedReason(task) : "";
+        return reason.isEmpty() && FailingNodes.hasFailed(task) && isAvoided(task)
                 ? task.getStatus().getError()
                         + "; its node is avoided for a while: the service fails there again and again"
-                : ended;
+                : reason;
     }
 
     private boolean isAvoided(Task task) {
         return avoided.computeIfAbsent(task.getServiceId() + '/' + task.getRevision(),
-                none -> FailingNodes.of(state, task.getServiceId(), task.getRevision(), state.clockMillis()))
+                key -> FailingNodes.of(state, task.getServiceId(), task.getRevision(), state.clockMillis()))
                 .contains(task.getNodeId());
     }
 
     /** Returns the result of {@link #describe}, or the task's own error if that result is empty. */
-    public String orError(Task task) {
-        String trouble = of(task);
-        return trouble.isEmpty() ? task.getStatus().getError() : trouble;
+    public String describeOrError(Task task) {
+        String problem = describe(task);
+        return problem.isEmpty() ? task.getStatus().getError() : problem;
     }
 
     /**
      * Explains why a global service has no tasks. Returns an empty string for other services, which have no tasks only
      * if none were requested.
      */
-    public String withoutNodes(Service service) {
+    public String noNodesReason(Service service) {
         if (!service.hasGlobal() || service.getRemoved()) {
             return "";
         }
@@ -94,37 +94,37 @@ public final class TaskProblem {
         if (!unmet.isEmpty()) {
             return "no node meets the constraint " + String.join(", nor ", unmet);
         }
-        List<Node> met = nodes.stream().filter(node -> meets(node, constraints)).toList();
-        if (met.isEmpty()) {
+        List<Node> matching = nodes.stream().filter(node -> meets(node, constraints)).toList();
+        if (matching.isEmpty()) {
             return "no node meets all of the constraints " + String.join(", ", constraints);
         }
         Platforms platforms = state.currentRevision(service).map(Platforms::of).orElse(Platforms.ANY);
-        return met.stream().anyMatch(platforms::metBy)
+        return matching.stream().anyMatch(platforms::isMetBy)
                 ? "no node that could have it takes new tasks"
-                : platforms.unmetBy(met.getFirst()).orElseThrow() + ", the nodes are " + Platforms.ofNodes(met);
+                : platforms.firstUnmetBy(matching.getFirst()).orElseThrow() + ", the nodes are " + Platforms.formatNodePlatforms(matching);
     }
 
     private static boolean meets(Node node, List<String> constraints) {
-        return Constraints.met(Placement.newBuilder().addAllConstraints(constraints).build(), node);
+        return Constraints.areMet(Placement.newBuilder().addAllConstraints(constraints).build(), node);
     }
 
     /** Describes what holds the task back or, while the task waits for its restart, how its predecessor terminated. */
-    private String whyItWaits(Task task) {
+    private String waitReason(Task task) {
         if (task.getStatus().getState() == TaskState.TASK_STATE_READY && ImportPhases.isHeld(state, task)) {
             return "starts when 'mure import' has stopped the task of Docker Swarm";
         }
-        Optional<String> fenced = waitsForData(task);
+        Optional<String> fenced = dataWaitReason(task);
         if (fenced.isPresent() && task.getStatus().getError().isEmpty()) {
             return fenced.get();
         }
-        boolean waits = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
-        return waits && task.getStatus().getError().isEmpty()
-                ? state.task(task.getPredecessorId()).map(TaskProblem::end).orElse(FORGOTTEN)
+        boolean awaitsRestart = task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY;
+        return awaitsRestart && task.getStatus().getError().isEmpty()
+                ? state.task(task.getPredecessorId()).map(TaskProblem::describeExit).orElse(PREDECESSOR_PRUNED)
                 : "";
     }
 
     /** Returns, for example, {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
-    Optional<String> waitsForData(Task task) {
+    Optional<String> dataWaitReason(Task task) {
         return fence.blockerOf(task).map(blocker -> "waits for its data: " + fence.describe(blocker));
     }
 
@@ -132,12 +132,12 @@ public final class TaskProblem {
      * Explains why a running task receives no traffic. This happens if the task was placed on an older agent before its
      * service published the ports.
      */
-    private String whyNobodyCalls(Task task) {
+    private String noTrafficReason(Task task) {
         List<IngressPort> ports = state.service(task.getServiceId())
                 .map(service -> service.getEndpoint().getPortsList())
                 .orElse(List.of());
         Optional<NodeDescription> agent = state.node(task.getNodeId()).map(Node::getDescription);
-        if (ports.isEmpty() || agent.isEmpty() || !TaskStates.running(task)) {
+        if (ports.isEmpty() || agent.isEmpty() || !TaskStates.isRunning(task)) {
             return "";
         }
         if (agent.get().getTrafficAddress().isEmpty()) {
@@ -149,18 +149,18 @@ public final class TaskProblem {
     }
 
     /** True if the task's spec defines a health check, which must pass before the task counts as running. */
-    boolean isChecked(Task task) {
+    boolean hasHealthCheck(Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .filter(revision -> revision.getTask().getContainer().getHealth().getTestCount() > 1)
                 .isPresent();
     }
 
-    static String crashLoop(int restarts) {
+    static String describeCrashLoop(int restarts) {
         return "crash loop: " + restarts + " restarts in a row";
     }
 
     /** Describes how a task terminated on its own; empty if it did not. */
-    static String end(Task task) {
+    static String describeExit(Task task) {
         return switch (task.getStatus().getState()) {
             case TASK_STATE_COMPLETE -> "ended with exit code 0";
             case TASK_STATE_FAILED, TASK_STATE_REJECTED -> task.getStatus().getError();
@@ -168,28 +168,28 @@ public final class TaskProblem {
         };
     }
 
-    private String whyItStaysEnded(Task task) {
-        boolean byItself = !end(task).isEmpty();
-        String end = (byItself ? end(task) : "its node went down") + "; not started again: ";
+    private String notRestartedReason(Task task) {
+        boolean exitedOnItsOwn = !describeExit(task).isEmpty();
+        String prefix = (exitedOnItsOwn ? describeExit(task) : "its node went down") + "; not started again: ";
         RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
         if (policy.getCondition() == RestartPolicy.Condition.NONE) {
-            return end + "the restart condition is none";
+            return prefix + "the restart condition is none";
         }
-        if (!byItself || policy.getMaxAttempts() == 0) {
+        if (!exitedOnItsOwn || policy.getMaxAttempts() == 0) {
             // A slot that was not restarted stays down until the next update, even if the policy changes.
-            return end + "its restart policy was another one when it ended";
+            return prefix + "its restart policy was another one when it ended";
         }
-        boolean inWindow = StateTime.millis(policy.getWindow()) > 0;
-        return end + "restart-max-attempts " + policy.getMaxAttempts() + " is used up"
-                + (inWindow ? " within " + TimeText.of(policy.getWindow()) : "");
+        boolean hasWindow = StateTime.millis(policy.getWindow()) > 0;
+        return prefix + "restart-max-attempts " + policy.getMaxAttempts() + " is used up"
+                + (hasWindow ? " within " + TimeText.of(policy.getWindow()) : "");
     }
 
     private boolean isLastOfItsSlot(Task task) {
         if (task.getDesired().getState() != TaskState.TASK_STATE_SHUTDOWN
-                || !(TaskStates.ended(task) || EffectiveTaskState.lost(state, task))) {
+                || !(TaskStates.isTerminal(task) || EffectiveTaskState.isLost(state, task))) {
             return false;
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        return slot.wanted().isEmpty() && slot.last().filter(last -> last.getId().equals(task.getId())).isPresent();
+        return slot.desiredTasks().isEmpty() && slot.lastDesired().filter(last -> last.getId().equals(task.getId())).isPresent();
     }
 }

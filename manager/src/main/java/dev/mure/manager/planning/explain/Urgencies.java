@@ -13,28 +13,28 @@ final class Urgencies {
 
     static Urgency of(Cause cause) {
         return switch (cause) {
-            case Cause.ClosedNode _ ->
-                    cause.trouble() == ProblemKind.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
+            case Cause.UnavailableNode _ ->
+                    cause.problem() == ProblemKind.NODES_NOT_IN_USE ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
             case Cause.Draining(var _, var tasks) -> tasks.stream()
-                    .flatMap(task -> task.behind().stream())
-                    .allMatch(behind -> of(behind) == Urgency.URGENCY_NOTE)
+                    .flatMap(task -> task.blockedBy().stream())
+                    .allMatch(blockedBy -> of(blockedBy) == Urgency.URGENCY_NOTE)
                             ? Urgency.URGENCY_NOTE
                             : Urgency.URGENCY_WAITS;
-            case Cause.Stopped(ProblemKind trouble, var _, var rollout) -> switch (trouble) {
+            case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> switch (problem) {
                 case UPDATE_FAILED, UPDATE_STUCK -> Urgency.URGENCY_BROKEN;
-                default -> RolloutStates.underWay(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
+                default -> RolloutStates.isInProgress(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
             };
-            case Cause.Deployment(ProblemKind trouble, var _, var _) -> switch (trouble) {
+            case Cause.Deployment(ProblemKind problem, var _, var _) -> switch (problem) {
                 case DEPLOYMENT_ROLLBACK_FAILED -> Urgency.URGENCY_BROKEN;
                 case DEPLOYMENT_ROLLED_BACK -> Urgency.URGENCY_WAITS;
                 default -> Urgency.URGENCY_NOTE;
             };
-            case Cause.Remains _ -> Urgency.URGENCY_WAITS;
-            case Cause.AvoidedNode _,Cause.Slow _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
-            case Cause.Leaderless _,Cause.RootOutOfTime _,Cause.SilentManager _,Cause.Detour _ ->
+            case Cause.RemovalPending _ -> Urgency.URGENCY_WAITS;
+            case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
+            case Cause.Leaderless _,Cause.RootNotValid _,Cause.UnreachableManager _,Cause.ConflictingRoute _ ->
                     Urgency.URGENCY_BROKEN;
-            case Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.Nowhere _ -> Urgency.URGENCY_BROKEN;
-            case Cause.Unplaced _,Cause.DataAway _,Cause.NodeAway _,Cause.Failed _,Cause.GivenUp _ ->
+            case Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.NoEligibleNodes _ -> Urgency.URGENCY_BROKEN;
+            case Cause.Unschedulable _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.Failed _,Cause.NotRestarted _ ->
                     Urgency.URGENCY_BROKEN;
         };
     }
@@ -45,17 +45,17 @@ final class Urgencies {
      */
     static Urgency of(ClusterState state, Slot slot, Cause cause) {
         return switch (cause) {
-            case Cause.Unplaced _,Cause.DataAway _ when serves(state, slot) -> Urgency.URGENCY_WAITS;
-            case Cause.Failed failed when failed.task().getStatus().getRegistryTrouble() && serves(state, slot) ->
+            case Cause.Unschedulable _,Cause.DataUnavailable _ when isServing(state, slot) -> Urgency.URGENCY_WAITS;
+            case Cause.Failed failed when failed.task().getStatus().getRegistryTrouble() && isServing(state, slot) ->
                     Urgency.URGENCY_NOTE;
-            case Cause.NodeAway(var task) when !task.getOnlyNodeId().isEmpty()
-                    && state.tasksOfService(task.getServiceId()).stream().anyMatch(one -> EffectiveTaskState.runs(state, one)) ->
+            case Cause.NodeDown(var task) when !task.getOnlyNodeId().isEmpty()
+                    && state.tasksOfService(task.getServiceId()).stream().anyMatch(other -> EffectiveTaskState.isRunning(state, other)) ->
                     Urgency.URGENCY_NOTE;
             default -> of(cause);
         };
     }
 
-    private static boolean serves(ClusterState state, Slot slot) {
-        return slot.wanted().stream().anyMatch(task -> EffectiveTaskState.runs(state, task));
+    private static boolean isServing(ClusterState state, Slot slot) {
+        return slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
     }
 }

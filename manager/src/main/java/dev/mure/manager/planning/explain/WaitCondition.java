@@ -11,29 +11,29 @@ import dev.mure.v1.RolloutWait.Gate;
  * @param untilMillis the state time at which the wait ends; 0 if unknown
  * @param line the description for immediate display, including the remaining time
  */
-record WaitCondition(Gate gate, String words, long untilMillis, String line) {
+record WaitCondition(Gate gate, String description, long untilMillis, String line) {
 
     /** Creates a condition without a known end. */
-    WaitCondition(Gate gate, String words) {
-        this(gate, words, 0, words);
+    WaitCondition(Gate gate, String description) {
+        this(gate, description, 0, description);
     }
 
     /** Creates a condition with a known end, displayed as, for example, {@code monitor: 4s left}. */
-    static WaitCondition until(Gate gate, String words, long untilMillis, long nowMillis) {
-        return new WaitCondition(gate, words, untilMillis, words + ": " + TimeText.left(untilMillis - nowMillis) + " left");
+    static WaitCondition until(Gate gate, String description, long untilMillis, long nowMillis) {
+        return new WaitCondition(gate, description, untilMillis, description + ": " + TimeText.remaining(untilMillis - nowMillis) + " left");
     }
 
     /** Returns a copy with a suffix appended to the display line. */
-    WaitCondition and(String more) {
-        return new WaitCondition(gate, words, untilMillis, line + more);
+    WaitCondition withSuffix(String suffix) {
+        return new WaitCondition(gate, description, untilMillis, line + suffix);
     }
 
     /** Returns a copy that is prefixed with a slot's name. */
-    WaitCondition of(String slot) {
-        return new WaitCondition(gate, slot + ' ' + words, untilMillis, slot + ' ' + line);
+    WaitCondition forSlot(String slot) {
+        return new WaitCondition(gate, slot + ' ' + description, untilMillis, slot + ' ' + line);
     }
 
-    RolloutWait.Builder data() {
-        return RolloutWait.newBuilder().setGate(gate).setWords(words).setUntilClockMillis(untilMillis);
+    RolloutWait.Builder toProto() {
+        return RolloutWait.newBuilder().setGate(gate).setWords(description).setUntilClockMillis(untilMillis);
     }
 }

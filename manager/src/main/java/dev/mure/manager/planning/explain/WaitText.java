@@ -18,63 +18,63 @@ import java.util.Optional;
 /** Describes the condition that a slot waits for in a rollout. */
 final class WaitText {
 
-    private static final long DEADLINE_NEAR_MILLIS = 60_000;
+    private static final long DEADLINE_WARNING_MILLIS = 60_000;
     /** Minimum number of consecutive restarts that is reported as a crash loop. */
-    private static final int CRASH_LOOP = 2;
+    private static final int CRASH_LOOP_RESTARTS = 2;
 
     private final ClusterState state;
     private final long nowMillis;
-    private final TaskProblem troubles;
+    private final TaskProblem taskProblems;
     private final DelayedStops delays;
 
     WaitText(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
-        this.troubles = new TaskProblem(state);
+        this.taskProblems = new TaskProblem(state);
         this.delays = new DelayedStops(state);
     }
 
     /** Returns the slot's wait condition; empty if the slot is not waiting. */
     Optional<WaitCondition> of(SlotView slot) {
-        Optional<WaitCondition> waiting = slot.inWork()
-                ? Optional.of(work(slot).and(deadline(slot)))
-                : retry(slot).or(() -> crashLoop(slot)).or(() -> givenUp(slot.slot()))
+        Optional<WaitCondition> waiting = slot.isInProgress()
+                ? Optional.of(inProgress(slot).withSuffix(deadlineSuffix(slot)))
+                : retry(slot).or(() -> crashLoop(slot)).or(() -> notRestarted(slot.slot()))
                         .or(() -> shutdownDelay(slot.slot()));
-        return waiting.map(what -> what.of(SlotName.of(state, slot.slot().tasks().getLast())));
+        return waiting.map(condition -> condition.forSlot(SlotName.of(state, slot.slot().tasks().getLast())));
     }
 
-    private WaitCondition work(SlotView slot) {
-        return slot.fresh()
-                .map(task -> work(slot, task))
+    private WaitCondition inProgress(SlotView slot) {
+        return slot.newTask()
+                .map(task -> inProgress(slot, task))
                 .or(() -> retry(slot))
                 .or(() -> crashLoop(slot))
                 .orElseGet(() -> new WaitCondition(Gate.NODE, "waits for its new task"));
     }
 
-    private WaitCondition work(SlotView slot, Task task) {
-        String on = " on " + nodeName(task.getNodeId());
-        TaskState seen = task.getStatus().getState();
-        String why = task.getStatus().getError().isEmpty() ? "" : ": " + task.getStatus().getError();
-        if (EffectiveTaskState.unassigned(task)) {
-            return new WaitCondition(Gate.NODE, "waits for a node" + why);
+    private WaitCondition inProgress(SlotView slot, Task task) {
+        String onNode = " on " + nodeName(task.getNodeId());
+        TaskState observed = task.getStatus().getState();
+        String reason = task.getStatus().getError().isEmpty() ? "" : ": " + task.getStatus().getError();
+        if (EffectiveTaskState.isUnassigned(task)) {
+            return new WaitCondition(Gate.NODE, "waits for a node" + reason);
         }
-        if (TaskStates.before(seen, TaskState.TASK_STATE_READY)) {
-            return new WaitCondition(Gate.PREPARATION, "is being prepared" + on + why);
+        if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
+            return new WaitCondition(Gate.PREPARATION, "is being prepared" + onNode + reason);
         }
-        if (seen == TaskState.TASK_STATE_READY) {
-            return crashLoop(slot).or(() -> shutdownDelay(slot.slot())).orElseGet(() -> troubles.waitsForData(task)
-                    .or(() -> waitsForOther(slot.slot(), task))
-                    .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + on + ", " + other))
-                    .orElseGet(() -> new WaitCondition(Gate.START, "is prepared" + on + ", about to start")));
+        if (observed == TaskState.TASK_STATE_READY) {
+            return crashLoop(slot).or(() -> shutdownDelay(slot.slot())).orElseGet(() -> taskProblems.dataWaitReason(task)
+                    .or(() -> oldTaskWait(slot.slot(), task))
+                    .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other))
+                    .orElseGet(() -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start")));
         }
-        if (!TaskStates.running(task)) {
-            return troubles.isChecked(task)
-                    ? new WaitCondition(Gate.HEALTH_CHECK, "waits for its health check" + on)
-                    : new WaitCondition(Gate.START, "is starting" + on);
+        if (!TaskStates.isRunning(task)) {
+            return taskProblems.hasHealthCheck(task)
+                    ? new WaitCondition(Gate.HEALTH_CHECK, "waits for its health check" + onNode)
+                    : new WaitCondition(Gate.START, "is starting" + onNode);
         }
-        return slot.goodAt(task) > nowMillis
-                ? WaitCondition.until(Gate.MIN_HEALTHY, "runs" + on + ", min-healthy", slot.goodAt(task), nowMillis)
-                : new WaitCondition(Gate.MIN_HEALTHY, "runs" + on);
+        return slot.healthyAt(task) > nowMillis
+                ? WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", min-healthy", slot.healthyAt(task), nowMillis)
+                : new WaitCondition(Gate.MIN_HEALTHY, "runs" + onNode);
     }
 
     private Optional<WaitCondition> shutdownDelay(Slot slot) {
@@ -89,34 +89,34 @@ final class WaitText {
         return Optional.empty();
     }
 
-    private Optional<String> waitsForOther(Slot slot, Task task) {
-        boolean told = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING;
-        Optional<Task> other = slot.others(task)
+    private Optional<String> oldTaskWait(Slot slot, Task task) {
+        boolean desiredRunning = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING;
+        Optional<Task> other = slot.otherTasks(task)
                 .stream()
-                .filter(found -> !EffectiveTaskState.released(state, found))
+                .filter(candidate -> !EffectiveTaskState.isReleased(state, candidate))
                 .findFirst();
-        boolean startsBeside = told && task.getDesired().getStartAfterStopOf().isEmpty();
-        if (other.isEmpty() || startsBeside) {
+        boolean startsAlongside = desiredRunning && task.getDesired().getStartAfterStopOf().isEmpty();
+        if (other.isEmpty() || startsAlongside) {
             return Optional.empty();
         }
-        String on = nodeName(other.get().getNodeId());
-        if (TaskStates.wanted(other.get())) {
-            return Optional.of("waits until the old task on " + on + " may be stopped");
+        String onNode = nodeName(other.get().getNodeId());
+        if (TaskStates.isDesired(other.get())) {
+            return Optional.of("waits until the old task on " + onNode + " may be stopped");
         }
-        String late = HeldStops.whyLate(state, other.get());
-        return Optional.of("waits for the end of the old task on " + on + (late.isEmpty() ? "" : ", which " + late));
+        String stopDelayReason = HeldStops.delayReason(state, other.get());
+        return Optional.of("waits for the end of the old task on " + onNode + (stopDelayReason.isEmpty() ? "" : ", which " + stopDelayReason));
     }
 
     private Optional<WaitCondition> retry(SlotView slot) {
-        return slot.progress().filter(known -> known.getRetryClockMillis() > nowMillis).map(known -> {
-            String failed = "failed" + failure(known);
-            return new WaitCondition(Gate.RETRY, failed + "; until it is tried again", known.getRetryClockMillis(),
-                    failed + "; tried again in " + TimeText.left(known.getRetryClockMillis() - nowMillis));
+        return slot.progress().filter(progress -> progress.getRetryClockMillis() > nowMillis).map(progress -> {
+            String failed = "failed" + failureSuffix(progress);
+            return new WaitCondition(Gate.RETRY, failed + "; until it is tried again", progress.getRetryClockMillis(),
+                    failed + "; tried again in " + TimeText.remaining(progress.getRetryClockMillis() - nowMillis));
         });
     }
 
-    private String failure(SlotProgress known) {
-        return state.task(known.getFailedTaskId())
+    private String failureSuffix(SlotProgress progress) {
+        return state.task(progress.getFailedTaskId())
                 .map(task -> task.getStatus().getError())
                 .filter(error -> !error.isEmpty())
                 .map(error -> " (" + error + ")")
@@ -124,33 +124,33 @@ final class WaitText {
     }
 
     private Optional<WaitCondition> crashLoop(SlotView slot) {
-        return slot.fresh()
-                .filter(task -> task.getRestart().getInARow() >= CRASH_LOOP && !TaskStates.running(task))
+        return slot.newTask()
+                .filter(task -> task.getRestart().getInARow() >= CRASH_LOOP_RESTARTS && !TaskStates.isRunning(task))
                 .map(this::crashLoop);
     }
 
     private WaitCondition crashLoop(Task task) {
-        String loop = TaskProblem.crashLoop(task.getRestart().getInARow());
-        String why = troubles.of(task).isEmpty() ? "" : " (" + troubles.of(task) + ")";
+        String loop = TaskProblem.describeCrashLoop(task.getRestart().getInARow());
+        String reason = taskProblems.describe(task).isEmpty() ? "" : " (" + taskProblems.describe(task) + ")";
         long next = RestartDelay.endMillis(state, task);
         return next > nowMillis
-                ? new WaitCondition(Gate.RETRY, loop + why + "; until it is tried again", next,
-                        loop + ", next in " + TimeText.left(next - nowMillis) + why)
-                : new WaitCondition(Gate.RETRY, loop + why);
+                ? new WaitCondition(Gate.RETRY, loop + reason + "; until it is tried again", next,
+                        loop + ", next in " + TimeText.remaining(next - nowMillis) + reason)
+                : new WaitCondition(Gate.RETRY, loop + reason);
     }
 
     /** Nothing runs, and nothing will. */
-    private Optional<WaitCondition> givenUp(Slot slot) {
-        return slot.wanted().isEmpty()
-                ? slot.last().map(troubles::of).filter(why -> !why.isEmpty())
-                        .map(why -> new WaitCondition(Gate.GIVEN_UP, "ended: " + why))
+    private Optional<WaitCondition> notRestarted(Slot slot) {
+        return slot.desiredTasks().isEmpty()
+                ? slot.lastDesired().map(taskProblems::describe).filter(reason -> !reason.isEmpty())
+                        .map(reason -> new WaitCondition(Gate.GIVEN_UP, "ended: " + reason))
                 : Optional.empty();
     }
 
-    private String deadline(SlotView slot) {
+    private String deadlineSuffix(SlotView slot) {
         return slot.progress().map(SlotProgress::getDeadlineClockMillis)
-                .filter(at -> at > 0 && at - nowMillis <= DEADLINE_NEAR_MILLIS)
-                .map(at -> " (start-deadline: " + TimeText.left(at - nowMillis) + " left)")
+                .filter(at -> at > 0 && at - nowMillis <= DEADLINE_WARNING_MILLIS)
+                .map(at -> " (start-deadline: " + TimeText.remaining(at - nowMillis) + " left)")
                 .orElse("");
     }
 

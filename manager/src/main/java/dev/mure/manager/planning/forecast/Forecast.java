@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
  *     they have stopped
  */
 public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durationMillis, List<String> blockers,
-        int slotsLeftOut, int slotsStaying, long shutdownDelayMillis) {
+        int slotsOmitted, int slotsAfterPause, long shutdownDelayMillis) {
 
     /**
      * Limits the simulation. A service that needs more steps is so large that the rest of the forecast would go unread.
@@ -75,61 +75,61 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
      * @param mayContinue checked at each step; the simulation is cut short when it returns false
      */
     public static Forecast of(ClusterState state, String serviceId, List<Mutation> update, long nowMillis,
-            BooleanSupplier mayGoOn) {
+            BooleanSupplier mayContinue) {
         VirtualCluster cluster = new VirtualCluster(state, nowMillis);
-        cluster.begin(serviceId, update);
+        cluster.startForService(serviceId, update);
         return cluster.state()
                 .service(serviceId)
-                .map(wanted -> follow(state, wanted, cluster, mayGoOn))
+                .map(desired -> simulate(state, desired, cluster, mayContinue))
                 .orElseGet(() -> new Forecast(List.of(), 0, OptionalLong.empty(), List.of(), 0, 0, 0));
     }
 
-    private static Forecast follow(ClusterState before, Service wanted, VirtualCluster cluster,
-            BooleanSupplier mayGoOn) {
-        long beganMillis = cluster.nowMillis();
-        MoveLog log = new MoveLog(before, wanted);
-        log.note(cluster.state());
-        boolean followed = true;
-        for (int steps = 0; followed && goOn(cluster, wanted); steps++) {
-            log.note(cluster.state());
-            followed = steps < MAX_STEPS && mayGoOn.getAsBoolean();
+    private static Forecast simulate(ClusterState before, Service desired, VirtualCluster cluster,
+            BooleanSupplier mayContinue) {
+        long startMillis = cluster.nowMillis();
+        MoveLog log = new MoveLog(before, desired);
+        log.record(cluster.state());
+        boolean withinBudget = true;
+        for (int steps = 0; withinBudget && advance(cluster, desired); steps++) {
+            log.record(cluster.state());
+            withinBudget = steps < MAX_STEPS && mayContinue.getAsBoolean();
         }
-        Optional<Rollout> end =
-                followed && leadsTo(wanted, cluster.state())
-                        ? cluster.state().rollout(wanted.getId())
+        Optional<Rollout> finalRollout =
+                withinBudget && hasDesiredRevision(desired, cluster.state())
+                        ? cluster.state().rollout(desired.getId())
                         : Optional.empty();
-        boolean stepped = end.filter(rollout -> pauseOf(rollout) == Pause.STEP).isPresent();
-        boolean completed = stepped || end.filter(Forecast::completed).isPresent();
+        boolean pausedAfterSteps = finalRollout.filter(rollout -> pauseOf(rollout) == Pause.STEP).isPresent();
+        boolean completed = pausedAfterSteps || finalRollout.filter(Forecast::isCompleted).isPresent();
         return new Forecast(
                 log.waves(cluster.state()),
                 log.peakExtraTasks(),
-                completed ? OptionalLong.of(cluster.nowMillis() - beganMillis) : OptionalLong.empty(),
+                completed ? OptionalLong.of(cluster.nowMillis() - startMillis) : OptionalLong.empty(),
                 log.blockers(cluster.state()),
-                followed ? 0 : log.notBegun(),
-                stepped ? log.notBegun() : 0,
-                cluster.delayed(wanted.getId()) ? ShutdownDelay.millis(wanted) : 0);
+                withinBudget ? 0 : log.notStarted(),
+                pausedAfterSteps ? log.notStarted() : 0,
+                cluster.wasDelayed(desired.getId()) ? ShutdownDelay.millis(desired) : 0);
     }
 
     /** Advances the simulation by one step. Returns false if the service is idle or is being rolled back. */
-    private static boolean goOn(VirtualCluster cluster, Service wanted) {
-        String serviceId = wanted.getId();
-        if (!leadsTo(wanted, cluster.state())) {
+    private static boolean advance(VirtualCluster cluster, Service desired) {
+        String serviceId = desired.getId();
+        if (!hasDesiredRevision(desired, cluster.state())) {
             return false;
         }
         Optional<Rollout> rollout = cluster.state().rollout(serviceId);
-        if (rollout.filter(Forecast::pausedBetweenStages).isPresent()) {
+        if (rollout.filter(Forecast::isPausedBetweenStages).isPresent()) {
             return resume(cluster, serviceId);
         }
-        boolean goesOn = rollout
-                .filter(found -> RolloutStates.underWay(found) || found.getCanaryUntilClockMillis() > 0)
+        boolean active = rollout
+                .filter(current -> RolloutStates.isInProgress(current) || current.getCanaryUntilClockMillis() > 0)
                 .isPresent();
-        return (goesOn || cluster.busyWith(serviceId)) && cluster.step();
+        return (active || cluster.isBusyWith(serviceId)) && cluster.step();
     }
 
     /** True if the service still has the desired revision, so no failure has triggered a rollback. */
-    private static boolean leadsTo(Service wanted, ClusterState state) {
-        return state.service(wanted.getId())
-                .filter(service -> service.getRevision() == wanted.getRevision())
+    private static boolean hasDesiredRevision(Service desired, ClusterState state) {
+        return state.service(desired.getId())
+                .filter(service -> service.getRevision() == desired.getRevision())
                 .isPresent();
     }
 
@@ -145,8 +145,8 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         return false;
     }
 
-    private static boolean pausedBetweenStages(Rollout rollout) {
-        return RolloutStates.paused(rollout) && rollout.getCanaryUntilClockMillis() == 0
+    private static boolean isPausedBetweenStages(Rollout rollout) {
+        return RolloutStates.isPaused(rollout) && rollout.getCanaryUntilClockMillis() == 0
                 && (pauseOf(rollout) == Pause.CANARY || pauseOf(rollout) == Pause.STAGE);
     }
 
@@ -161,7 +161,7 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         };
     }
 
-    private static boolean completed(Rollout rollout) {
-        return !RolloutStates.underWay(rollout) && !RolloutStates.paused(rollout);
+    private static boolean isCompleted(Rollout rollout) {
+        return !RolloutStates.isInProgress(rollout) && !RolloutStates.isPaused(rollout);
     }
 }

@@ -40,13 +40,13 @@ final class MoveLog {
         private Pause pause = Pause.NONE;
     }
 
-    private final Service wanted;
+    private final Service desired;
     private final String serviceId;
     private final Map<Integer, Task> oldTasks = new HashMap<>();
     private final List<OpenWave> waves = new ArrayList<>();
-    private final TreeSet<Integer> begun = new TreeSet<>();
-    private final TreeMap<Integer, String> waiting = new TreeMap<>();
-    private int notBegun;
+    private final TreeSet<Integer> started = new TreeSet<>();
+    private final TreeMap<Integer, String> unschedulable = new TreeMap<>();
+    private int notStarted;
     private int peakExtraTasks;
 
     /**
@@ -54,43 +54,43 @@ final class MoveLog {
      *
      * @param desired the service with its target revision
      */
-    MoveLog(ClusterState before, Service wanted) {
-        this.wanted = wanted;
-        this.serviceId = wanted.getId();
+    MoveLog(ClusterState before, Service desired) {
+        this.desired = desired;
+        this.serviceId = desired.getId();
         for (Slot slot : Slot.existingOf(before, serviceId)) {
-            slot.wanted().stream().findFirst().or(slot::last).ifPresent(task -> oldTasks.put(slot.number(), task));
+            slot.desiredTasks().stream().findFirst().or(slot::lastDesired).ifPresent(task -> oldTasks.put(slot.number(), task));
         }
     }
 
-    void note(ClusterState state) {
+    void record(ClusterState state) {
         List<Slot> slots = Slot.existingOf(state, serviceId);
-        noteMoves(state, new CurrentSpec(state, wanted), slots);
-        noteWaiting(state);
+        recordMoves(state, new CurrentSpec(state, desired), slots);
+        recordUnschedulable(state);
         // Ignore tasks last seen running on a node that is down, and slots that are pinned to such a node.
-        long running = state.tasksOfService(serviceId).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
-        long places = slots.stream()
-                .filter(slot -> slot.standing().filter(task -> EffectiveTaskState.lost(state, task)).isEmpty())
+        long running = state.tasksOfService(serviceId).stream().filter(task -> EffectiveTaskState.isRunning(state, task)).count();
+        long availableSlots = slots.stream()
+                .filter(slot -> slot.representative().filter(task -> EffectiveTaskState.isLost(state, task)).isEmpty())
                 .count();
-        peakExtraTasks = Math.max(peakExtraTasks, (int) (running - places));
+        peakExtraTasks = Math.max(peakExtraTasks, (int) (running - availableSlots));
     }
 
-    private void noteMoves(ClusterState state, CurrentSpec target, List<Slot> slots) {
+    private void recordMoves(ClusterState state, CurrentSpec target, List<Slot> slots) {
         Optional<Rollout> rollout = state.rollout(serviceId)
-                .filter(found -> found.getToRevision() == wanted.getRevision())
-                .filter(found -> RolloutStates.underWay(found) || RolloutStates.paused(found));
+                .filter(current -> current.getToRevision() == desired.getRevision())
+                .filter(current -> RolloutStates.isInProgress(current) || RolloutStates.isPaused(current));
         Map<Integer, SlotProgress> progress = new HashMap<>();
-        rollout.ifPresent(found -> found.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot)));
+        rollout.ifPresent(current -> current.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot)));
         progress.values()
                 .stream()
-                .filter(slot -> slot.getStartedClockMillis() > 0 && replaces(target, slot.getSlot()))
-                .filter(slot -> begun.add(slot.getSlot()))
+                .filter(slot -> slot.getStartedClockMillis() > 0 && needsReplacement(target, slot.getSlot()))
+                .filter(slot -> started.add(slot.getSlot()))
                 .sorted(Comparator.comparingLong(SlotProgress::getStartedClockMillis)
                         .thenComparingInt(SlotProgress::getSlot))
                 .forEach(slot -> add(slot, progress));
         rollout.map(Forecast::pauseOf).filter(pause -> pause != Pause.NONE && !waves.isEmpty()).ifPresent(
                 pause -> waves.getLast().pause = pause);
-        notBegun = (int) slots.stream()
-                .filter(slot -> !begun.contains(slot.number()) && replaces(target, slot.number()))
+        notStarted = (int) slots.stream()
+                .filter(slot -> !started.contains(slot.number()) && needsReplacement(target, slot.number()))
                 .count();
     }
 
@@ -98,8 +98,8 @@ final class MoveLog {
      * True if the slot's old task is outdated. A rollout also tracks up-to-date slots that it took over from an earlier
      * rollout.
      */
-    private boolean replaces(CurrentSpec target, int slot) {
-        return oldTask(slot).filter(task -> !target.clean(task)).isPresent();
+    private boolean needsReplacement(CurrentSpec target, int slot) {
+        return oldTask(slot).filter(task -> !target.isUpToDate(task)).isPresent();
     }
 
     private Optional<Task> oldTask(int slot) {
@@ -107,9 +107,9 @@ final class MoveLog {
     }
 
     private void add(SlotProgress slot, Map<Integer, SlotProgress> progress) {
-        boolean together = !waves.isEmpty() && waves.getLast().pause == Pause.NONE
-                && waves.getLast().orders.keySet().stream().noneMatch(other -> settled(progress.get(other)));
-        if (!together) {
+        boolean joinsLastWave = !waves.isEmpty() && waves.getLast().pause == Pause.NONE
+                && waves.getLast().orders.keySet().stream().noneMatch(other -> isSettled(progress.get(other)));
+        if (!joinsLastWave) {
             waves.add(new OpenWave());
         }
         waves.getLast().orders.put(slot.getSlot(), slot.getOrder() == UpdateConfig.Order.START_FIRST
@@ -117,14 +117,14 @@ final class MoveLog {
                 : UpdateConfig.Order.STOP_FIRST);
     }
 
-    private static boolean settled(@Nullable SlotProgress slot) {
+    private static boolean isSettled(@Nullable SlotProgress slot) {
         return slot == null || slot.getSettledClockMillis() > 0;
     }
 
-    private void noteWaiting(ClusterState state) {
+    private void recordUnschedulable(ClusterState state) {
         for (Task task : state.unassignedTasks()) {
             if (task.getServiceId().equals(serviceId) && !task.getStatus().getError().isEmpty()) {
-                waiting.put(task.getSlot(), task.getStatus().getError());
+                unschedulable.put(task.getSlot(), task.getStatus().getError());
             }
         }
     }
@@ -134,38 +134,38 @@ final class MoveLog {
     }
 
     /** Returns the number of slots that must be replaced and have not been started. */
-    int notBegun() {
-        return notBegun;
+    int notStarted() {
+        return notStarted;
     }
 
-    List<Wave> waves(ClusterState end) {
+    List<Wave> waves(ClusterState finalState) {
         return waves.stream()
                 .map(wave -> new Wave(wave.orders.entrySet()
                         .stream()
                         .map(slot -> new Move(slot.getKey(), oldTask(slot.getKey()).map(Task::getNodeId).orElse(""),
-                                newNodeId(end, slot.getKey()), slot.getValue()))
+                                newNodeId(finalState, slot.getKey()), slot.getValue()))
                         .toList(), wave.pause))
                 .toList();
     }
 
-    private String newNodeId(ClusterState end, int slot) {
-        return newTask(end, slot).map(Task::getNodeId).orElse("");
+    private String newNodeId(ClusterState finalState, int slot) {
+        return newTask(finalState, slot).map(Task::getNodeId).orElse("");
     }
 
-    private Optional<Task> newTask(ClusterState end, int slot) {
-        CurrentSpec target = new CurrentSpec(end, wanted);
-        return end.tasksOfSlot(serviceId, slot)
+    private Optional<Task> newTask(ClusterState finalState, int slot) {
+        CurrentSpec target = new CurrentSpec(finalState, desired);
+        return finalState.tasksOfSlot(serviceId, slot)
                 .stream()
-                .filter(task -> target.clean(task) && EffectiveTaskState.holds(end, task))
+                .filter(task -> target.isUpToDate(task) && EffectiveTaskState.holdsSlot(finalState, task))
                 .reduce((older, newer) -> newer);
     }
 
     /** Lists the slots that were unschedulable and are not running in the final state, each with its reason. */
-    List<String> blockers(ClusterState end) {
-        return waiting.entrySet()
+    List<String> blockers(ClusterState finalState) {
+        return unschedulable.entrySet()
                 .stream()
-                .filter(slot -> newTask(end, slot.getKey()).filter(TaskStates::running).isEmpty())
-                .map(slot -> wanted.getName() + "." + slot.getKey() + ": " + slot.getValue())
+                .filter(slot -> newTask(finalState, slot.getKey()).filter(TaskStates::isRunning).isEmpty())
+                .map(slot -> desired.getName() + "." + slot.getKey() + ": " + slot.getValue())
                 .toList();
     }
 }

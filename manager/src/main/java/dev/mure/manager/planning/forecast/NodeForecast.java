@@ -27,7 +27,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
      * The simulation stops after this much virtual time without progress, because unrelated timers may fire forever.
      * Longer than any default timeout for a slot.
      */
-    private static final long STANDSTILL_MILLIS = 30 * 60_000;
+    private static final long STALL_TIMEOUT_MILLIS = 30 * 60_000;
 
     public NodeForecast {
         departures = List.copyOf(departures);
@@ -54,79 +54,79 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
      *     yet stays unspecified
      */
     public static NodeForecast of(ClusterState state, String nodeId, List<Mutation> update, long nowMillis,
-            BooleanSupplier mayGoOn) {
+            BooleanSupplier mayContinue) {
         VirtualCluster cluster = new VirtualCluster(state, nowMillis);
-        cluster.beginAt(nodeId, update);
+        cluster.startForNode(nodeId, update);
         ClusterState updated = cluster.state();
         List<Task> leaving = state.tasksOnNode(nodeId)
                 .stream()
-                .filter(task -> EffectiveTaskState.serves(state, task)
-                        && (Eviction.due(updated, task) || Eviction.finishesFirst(updated, task)))
+                .filter(task -> EffectiveTaskState.mayBeRunning(state, task)
+                        && (Eviction.isDue(updated, task) || Eviction.isDeferredForJob(updated, task)))
                 .toList();
-        List<Task> open = new ArrayList<>(leaving);
-        boolean waitsForJob = open.removeIf(task -> Eviction.finishesFirst(updated, task));
-        long lastMillis = nowMillis;
-        boolean followed = true;
-        while (followed && !open.isEmpty() && cluster.nowMillis() - lastMillis < STANDSTILL_MILLIS && cluster.step()) {
-            if (open.removeIf(task -> departure(cluster.state(), task).isDone())) {
-                lastMillis = cluster.nowMillis();
+        List<Task> pending = new ArrayList<>(leaving);
+        boolean waitsForJob = pending.removeIf(task -> Eviction.isDeferredForJob(updated, task));
+        long lastProgressMillis = nowMillis;
+        boolean withinBudget = true;
+        while (withinBudget && !pending.isEmpty() && cluster.nowMillis() - lastProgressMillis < STALL_TIMEOUT_MILLIS && cluster.step()) {
+            if (pending.removeIf(task -> departure(cluster.state(), task).isDone())) {
+                lastProgressMillis = cluster.nowMillis();
             }
-            followed = open.isEmpty() || mayGoOn.getAsBoolean();
+            withinBudget = pending.isEmpty() || mayContinue.getAsBoolean();
         }
-        ClusterState end = cluster.state();
-        return followed
-                ? new NodeForecast(leaving.stream().map(task -> departure(end, task)).toList(),
-                        waitsForJob ? OptionalLong.empty() : OptionalLong.of(lastMillis - nowMillis))
-                : new NodeForecast(leaving.stream().map(task -> soFar(end, task)).toList(), OptionalLong.empty());
+        ClusterState finalState = cluster.state();
+        return withinBudget
+                ? new NodeForecast(leaving.stream().map(task -> departure(finalState, task)).toList(),
+                        waitsForJob ? OptionalLong.empty() : OptionalLong.of(lastProgressMillis - nowMillis))
+                : new NodeForecast(leaving.stream().map(task -> partialDeparture(finalState, task)).toList(), OptionalLong.empty());
     }
 
     /**
      * Returns the outcome for a simulation that was cut short. A successor that has a node is assumed to run there,
      * because nothing fails in a forecast.
      */
-    private static Departure soFar(ClusterState state, Task task) {
-        Departure found = departure(state, task);
+    private static Departure partialDeparture(ClusterState state, Task task) {
+        Departure outcome = departure(state, task);
         List<Task> successors = successors(state, task);
-        return found.isDone() || found.fate() == Fate.FINISHES || refusal(successors).isPresent()
-                ? found
+        return outcome.isDone() || outcome.fate() == Fate.FINISHES || firstError(successors).isPresent()
+                ? outcome
                 : successors.stream()
-                        .filter(next -> !EffectiveTaskState.unassigned(next))
+                        .filter(successor -> !EffectiveTaskState.isUnassigned(successor))
                         .findFirst()
-                        .map(next -> new Departure(task, Fate.MOVES, next.getNodeId(), ""))
+                        .map(successor -> new Departure(task, Fate.MOVES, successor.getNodeId(), ""))
                         .orElseGet(() -> new Departure(task, Fate.FATE_UNSPECIFIED, "", ""));
     }
 
     /** Returns the task's outcome, treating the given state as final. */
     private static Departure departure(ClusterState state, Task task) {
-        if (Eviction.finishesFirst(state, task)) {
+        if (Eviction.isDeferredForJob(state, task)) {
             return new Departure(task, Fate.FINISHES, "", "");
         }
         List<Task> successors = successors(state, task);
-        Optional<String> refusal = refusal(successors);
-        if (state.task(task.getId()).filter(TaskStates::live).isPresent()) {
+        Optional<String> error = firstError(successors);
+        if (state.task(task.getId()).filter(TaskStates::isLive).isPresent()) {
             return new Departure(task, Fate.STAYS, "",
-                    refusal.orElse("its service can't spare it while others of its tasks don't run or don't move"));
+                    error.orElse("its service can't spare it while others of its tasks don't run or don't move"));
         }
         if (!task.getOnlyNodeId().isEmpty() || successors.isEmpty()) {
             return new Departure(task, Fate.ENDS, "", "");
         }
         return successors.stream()
-                .filter(TaskStates::running)
+                .filter(TaskStates::isRunning)
                 .findFirst()
-                .map(next -> new Departure(task, Fate.MOVES, next.getNodeId(), ""))
+                .map(successor -> new Departure(task, Fate.MOVES, successor.getNodeId(), ""))
                 .orElseGet(
-                        () -> new Departure(task, Fate.STRANDED, "", refusal.orElse("its successor does not start")));
+                        () -> new Departure(task, Fate.STRANDED, "", error.orElse("its successor does not start")));
     }
 
     private static List<Task> successors(ClusterState state, Task task) {
         return Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
-                .others(task)
+                .otherTasks(task)
                 .stream()
-                .filter(other -> EffectiveTaskState.holds(state, other))
+                .filter(other -> EffectiveTaskState.holdsSlot(state, other))
                 .toList();
     }
 
-    private static Optional<String> refusal(List<Task> successors) {
-        return successors.stream().map(next -> next.getStatus().getError()).filter(why -> !why.isEmpty()).findFirst();
+    private static Optional<String> firstError(List<Task> successors) {
+        return successors.stream().map(successor -> successor.getStatus().getError()).filter(message -> !message.isEmpty()).findFirst();
     }
 }

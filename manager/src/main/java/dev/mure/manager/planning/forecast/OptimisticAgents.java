@@ -33,21 +33,21 @@ final class OptimisticAgents {
      * A scheduled state change of a task. The sequence number breaks ties, so that the same state always yields the
      * same forecast.
      */
-    private record Motion(long atMillis, long number, String taskId, String serviceId, TaskState to)
+    private record Transition(long atMillis, long sequence, String taskId, String serviceId, TaskState to)
             implements
-                Comparable<Motion> {
+                Comparable<Transition> {
         @Override
-        public int compareTo(Motion other) {
+        public int compareTo(Transition other) {
             int byTime = Long.compare(atMillis, other.atMillis);
-            return byTime != 0 ? byTime : Long.compare(number, other.number);
+            return byTime != 0 ? byTime : Long.compare(sequence, other.sequence);
         }
     }
 
     private final ToLongFunction<String> startMillis;
-    private final PriorityQueue<Motion> queue = new PriorityQueue<>();
-    private final Map<String, Motion> underWay = new HashMap<>();
+    private final PriorityQueue<Transition> queue = new PriorityQueue<>();
+    private final Map<String, Transition> pending = new HashMap<>();
     private final Set<String> delayedServices = new HashSet<>();
-    private long motions;
+    private long nextSequence;
 
     /**
      * Creates the agents.
@@ -62,35 +62,35 @@ final class OptimisticAgents {
      * Schedules transitions for tasks whose desired or observed state changed, and for the other tasks of their slots,
      * which may be waiting for them.
      */
-    void look(ClusterState state, Collection<String> taskIds, long nowMillis) {
+    void onTasksChanged(ClusterState state, Collection<String> taskIds, long nowMillis) {
         DelayedStops delays = new DelayedStops(state);
         for (String id : taskIds) {
             state.task(id)
                     .ifPresent(changed -> state.tasksOfSlot(changed.getServiceId(), changed.getSlot())
-                            .forEach(task -> consider(state, delays, task, nowMillis)));
+                            .forEach(task -> schedule(state, delays, task, nowMillis)));
         }
     }
 
     /** Schedules transitions for all tasks. */
-    void lookAtAll(ClusterState state, long nowMillis) {
+    void scheduleAll(ClusterState state, long nowMillis) {
         DelayedStops delays = new DelayedStops(state);
-        state.tasks().forEach(task -> consider(state, delays, task, nowMillis));
+        state.tasks().forEach(task -> schedule(state, delays, task, nowMillis));
     }
 
-    private void consider(ClusterState state, DelayedStops delays, Task task, long nowMillis) {
-        Optional<TaskState> next = next(state, task);
-        Motion known = underWay.get(task.getId());
-        if (next.isEmpty() || (known != null && known.to() == next.get())) {
+    private void schedule(ClusterState state, DelayedStops delays, Task task, long nowMillis) {
+        Optional<TaskState> next = nextState(state, task);
+        Transition scheduled = pending.get(task.getId());
+        if (next.isEmpty() || (scheduled != null && scheduled.to() == next.get())) {
             return;
         }
         long delayEnd = delays.endMillis(task).orElse(0);
         if (delayEnd > nowMillis) {
             delayedServices.add(task.getServiceId());
         }
-        Motion motion = new Motion(Math.max(delayEnd, nowMillis + duration(task, next.get())), motions++, task.getId(),
+        Transition transition = new Transition(Math.max(delayEnd, nowMillis + duration(task, next.get())), nextSequence++, task.getId(),
                 task.getServiceId(), next.get());
-        underWay.put(task.getId(), motion);
-        queue.add(motion);
+        pending.put(task.getId(), transition);
+        queue.add(transition);
     }
 
     private long duration(Task task, TaskState to) {
@@ -102,26 +102,26 @@ final class OptimisticAgents {
         };
     }
 
-    private static Optional<TaskState> next(ClusterState state, Task task) {
-        TaskState seen = task.getStatus().getState();
-        if (TaskStates.ended(task) || EffectiveTaskState.unassigned(task) || !ready(state, task)) {
+    private static Optional<TaskState> nextState(ClusterState state, Task task) {
+        TaskState observed = task.getStatus().getState();
+        if (TaskStates.isTerminal(task) || EffectiveTaskState.isUnassigned(task) || !isNodeReady(state, task)) {
             return Optional.empty();
         }
-        if (!TaskStates.wanted(task)) {
+        if (!TaskStates.isDesired(task)) {
             return Optional.of(TaskState.TASK_STATE_SHUTDOWN);
         }
-        if (TaskStates.before(seen, TaskState.TASK_STATE_READY)) {
+        if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
             return Optional.of(TaskState.TASK_STATE_READY);
         }
-        boolean told = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && state.task(task.getDesired().getStartAfterStopOf()).map(TaskStates::ended).orElse(true);
-        return told && !TaskStates.running(task) ? Optional.of(TaskState.TASK_STATE_RUNNING) : Optional.empty();
+        boolean mayStart = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                && state.task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal).orElse(true);
+        return mayStart && !TaskStates.isRunning(task) ? Optional.of(TaskState.TASK_STATE_RUNNING) : Optional.empty();
     }
 
-    private static boolean ready(ClusterState state, Task task) {
+    private static boolean isNodeReady(ClusterState state, Task task) {
         return state.node(task.getNodeId())
                 .map(Node::getState)
-                .filter(found -> found == NodeState.NODE_STATE_READY)
+                .filter(nodeState -> nodeState == NodeState.NODE_STATE_READY)
                 .isPresent();
     }
 
@@ -132,30 +132,30 @@ final class OptimisticAgents {
     }
 
     /** True if a task of the service has a pending transition. */
-    boolean busyWith(String serviceId) {
-        return underWay.values().stream().anyMatch(motion -> motion.serviceId().equals(serviceId));
+    boolean isBusyWith(String serviceId) {
+        return pending.values().stream().anyMatch(transition -> transition.serviceId().equals(serviceId));
     }
 
     /** True if a task of the service has had to wait for its shutdown delay. */
-    boolean delayed(String serviceId) {
+    boolean wasDelayed(String serviceId) {
         return delayedServices.contains(serviceId);
     }
 
     /** Removes the transitions that are due and returns them as status reports. */
-    List<Mutation> observations(ClusterState state, long nowMillis) {
-        List<Mutation> news = new ArrayList<>();
+    List<Mutation> pollObservations(ClusterState state, long nowMillis) {
+        List<Mutation> reports = new ArrayList<>();
         while (nextMillis().isPresent() && queue.element().atMillis() <= nowMillis) {
-            Motion motion = queue.remove();
-            underWay.remove(motion.taskId());
-            state.task(motion.taskId())
-                    .filter(task -> next(state, task).filter(to -> to == motion.to()).isPresent())
-                    .ifPresent(task -> news.add(observation(state, task, motion.to())));
+            Transition transition = queue.remove();
+            pending.remove(transition.taskId());
+            state.task(transition.taskId())
+                    .filter(task -> nextState(state, task).filter(to -> to == transition.to()).isPresent())
+                    .ifPresent(task -> reports.add(observation(state, task, transition.to())));
         }
-        return news;
+        return reports;
     }
 
     private void dropSuperseded() {
-        while (!queue.isEmpty() && !queue.element().equals(underWay.get(queue.element().taskId()))) {
+        while (!queue.isEmpty() && !queue.element().equals(pending.get(queue.element().taskId()))) {
             queue.remove();
         }
     }

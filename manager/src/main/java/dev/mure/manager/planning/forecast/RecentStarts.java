@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 /** Measures how long a service's tasks recently took to start, as an estimate for the next starts. For display only. */
 public final class RecentStarts {
 
-    private static final int MEASURED = 10;
+    private static final int MAX_SAMPLES = 10;
 
     private RecentStarts() {}
 
@@ -25,23 +25,23 @@ public final class RecentStarts {
     public static OptionalLong medianMillis(ClusterState state, String serviceId) {
         List<Long> starts = state.tasksOfService(serviceId)
                 .stream()
-                .filter(task -> TaskStates.running(task) && !task.hasRestart())
+                .filter(task -> TaskStates.isRunning(task) && !task.hasRestart())
                 .sorted(Comparator.comparingLong((Task task) -> task.getMeta().getCreatedVersion()).reversed())
-                .limit(MEASURED)
-                .map(task -> millis(state, task))
+                .limit(MAX_SAMPLES)
+                .map(task -> startMillis(state, task))
                 .sorted()
                 .toList();
         return starts.isEmpty() ? OptionalLong.empty() : OptionalLong.of(starts.get(starts.size() / 2));
     }
 
-    private static long millis(ClusterState state, Task task) {
-        Timestamp made = task.getMeta().getCreatedAt();
-        Timestamp begun = Optional.of(task.getPredecessorId())
+    private static long startMillis(ClusterState state, Task task) {
+        Timestamp createdAt = task.getMeta().getCreatedAt();
+        Timestamp startedAt = Optional.of(task.getPredecessorId())
                 .flatMap(state::task)
-                .filter(TaskStates::ended)
+                .filter(TaskStates::isTerminal)
                 .map(predecessor -> predecessor.getStatus().getAt())
-                .filter(ended -> Timestamps.compare(ended, made) > 0)
-                .orElse(made);
-        return Math.max(0, Timestamps.toMillis(task.getStatus().getAt()) - Timestamps.toMillis(begun));
+                .filter(endedAt -> Timestamps.compare(endedAt, createdAt) > 0)
+                .orElse(createdAt);
+        return Math.max(0, Timestamps.toMillis(task.getStatus().getAt()) - Timestamps.toMillis(startedAt));
     }
 }

@@ -24,17 +24,17 @@ final class VirtualCluster {
 
     private final PlanningRound planning;
     private final OptimisticAgents agents;
-    private final TreeMap<Long, List<TimerKey>> appointments = new TreeMap<>();
+    private final TreeMap<Long, List<TimerKey>> timers = new TreeMap<>();
     private ClusterState state;
     private long nowMillis;
-    private long tasksMade;
+    private long tasksCreated;
 
     VirtualCluster(ClusterState state, long nowMillis) {
-        IdSource ids = () -> "forecast-" + ++tasksMade;
+        IdSource ids = () -> "forecast-" + ++tasksCreated;
         this.planning = new PlanningRound(Planners.inOrder(ids));
-        Map<String, Long> starts = new HashMap<>();
+        Map<String, Long> startMillisByService = new HashMap<>();
         this.agents = new OptimisticAgents(
-                serviceId -> starts.computeIfAbsent(serviceId, id -> RecentStarts.medianMillis(state, id).orElse(0)));
+                serviceId -> startMillisByService.computeIfAbsent(serviceId, id -> RecentStarts.medianMillis(state, id).orElse(0)));
         this.state = state;
         this.nowMillis = nowMillis;
     }
@@ -47,28 +47,28 @@ final class VirtualCluster {
         return nowMillis;
     }
 
-    boolean busyWith(String serviceId) {
-        return agents.busyWith(serviceId);
+    boolean isBusyWith(String serviceId) {
+        return agents.isBusyWith(serviceId);
     }
 
-    boolean delayed(String serviceId) {
-        return agents.delayed(serviceId);
+    boolean wasDelayed(String serviceId) {
+        return agents.wasDelayed(serviceId);
     }
 
     /**
      * Starts the simulation for a service: all tasks continue from their current state, the mutations are applied, and
      * the service and its tasks are reconciled as a new leader would do.
      */
-    void begin(String serviceId, List<Mutation> mutations) {
-        agents.lookAtAll(state, nowMillis);
-        List<TimerKey> subjects = new ArrayList<>(List.of(TimerKey.service(serviceId)));
-        state.tasksOfService(serviceId).forEach(task -> subjects.add(TimerKey.task(task.getId())));
-        plan(apply(mutations).plus(Changes.due(subjects)));
+    void startForService(String serviceId, List<Mutation> mutations) {
+        agents.scheduleAll(state, nowMillis);
+        List<TimerKey> keys = new ArrayList<>(List.of(TimerKey.service(serviceId)));
+        state.tasksOfService(serviceId).forEach(task -> keys.add(TimerKey.task(task.getId())));
+        plan(apply(mutations).plus(Changes.due(keys)));
     }
 
     /** Like {@link #startForService}, but reconciles a node and its tasks. */
-    void beginAt(String nodeId, List<Mutation> mutations) {
-        agents.lookAtAll(state, nowMillis);
+    void startForNode(String nodeId, List<Mutation> mutations) {
+        agents.scheduleAll(state, nowMillis);
         plan(apply(mutations).plus(Changes.due(List.of(TimerKey.node(nodeId)))));
     }
 
@@ -79,22 +79,22 @@ final class VirtualCluster {
 
     /** Advances virtual time to the next event. Returns false if no event is pending. */
     boolean step() {
-        OptionalLong news = agents.nextMillis();
-        if (news.isEmpty() && appointments.isEmpty()) {
+        OptionalLong nextReport = agents.nextMillis();
+        if (nextReport.isEmpty() && timers.isEmpty()) {
             return false;
         }
-        long next = Math.min(news.orElse(Long.MAX_VALUE),
-                appointments.isEmpty() ? Long.MAX_VALUE : appointments.firstKey());
+        long next = Math.min(nextReport.orElse(Long.MAX_VALUE),
+                timers.isEmpty() ? Long.MAX_VALUE : timers.firstKey());
         nowMillis = Math.max(nowMillis, next);
-        Changes changes = apply(agents.observations(state, nowMillis));
-        plan(changes.plus(Changes.due(dueSubjects())));
+        Changes changes = apply(agents.pollObservations(state, nowMillis));
+        plan(changes.plus(Changes.due(pollDueTimers())));
         return true;
     }
 
-    private List<TimerKey> dueSubjects() {
+    private List<TimerKey> pollDueTimers() {
         List<TimerKey> due = new ArrayList<>();
-        while (!appointments.isEmpty() && appointments.firstKey() <= nowMillis) {
-            due.addAll(appointments.pollFirstEntry().getValue());
+        while (!timers.isEmpty() && timers.firstKey() <= nowMillis) {
+            due.addAll(timers.pollFirstEntry().getValue());
         }
         return due;
     }
@@ -105,8 +105,8 @@ final class VirtualCluster {
         }
         Plan plan = planning.run(state, changes, nowMillis);
         plan.wakeups()
-                .at()
-                .forEach((subject, at) -> appointments.computeIfAbsent(at, time -> new ArrayList<>()).add(subject));
+                .times()
+                .forEach((key, at) -> timers.computeIfAbsent(at, time -> new ArrayList<>()).add(key));
         // The planners have already seen the effects of their own plan, but the agents have not.
         var _ = apply(plan.mutations());
     }
@@ -122,7 +122,7 @@ final class VirtualCluster {
                 .build());
         Changes changes = Changes.between(state, applied.delta(), applied.state());
         state = applied.state();
-        agents.look(state, applied.delta().tasks(), nowMillis);
+        agents.onTasksChanged(state, applied.delta().tasks(), nowMillis);
         return changes;
     }
 }

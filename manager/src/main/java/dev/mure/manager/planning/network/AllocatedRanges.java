@@ -21,61 +21,61 @@ public final class AllocatedRanges {
      *
      * @param description the human-readable range and owner, for example {@code 10.80.4.0/22 (eth0) on h2}
      */
-    public record Taken(AddressRange range, String words) {}
+    public record Allocation(AddressRange range, String description) {}
 
     /** The pools to allocate from, in order. Some companies use all of 10.0.0.0/8, so there are fallbacks. */
     private static final List<AddressRange> POOLS =
-            Stream.of("10.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16").map(AllocatedRanges::range).toList();
+            Stream.of("10.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16").map(AllocatedRanges::parseRange).toList();
     private static final int NETWORK_PREFIX = 18;
     private static final int MESH_PREFIX = 20;
     private static final int RESERVED_LARGE_RANGES = 8;
-    private static final List<Taken> NEVER = List.of(new Taken(range("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
-            new Taken(range("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
-            new Taken(range("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
-            new Taken(range("224.0.0.0/3"), "224.0.0.0/3, which is no single machine's"));
+    private static final List<Allocation> SPECIAL_PURPOSE = List.of(new Allocation(parseRange("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
+            new Allocation(parseRange("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
+            new Allocation(parseRange("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
+            new Allocation(parseRange("224.0.0.0/3"), "224.0.0.0/3, which is no single machine's"));
 
-    private final List<Taken> taken;
+    private final List<Allocation> allocations;
 
-    private AllocatedRanges(List<Taken> taken) {
-        this.taken = taken;
+    private AllocatedRanges(List<Allocation> allocations) {
+        this.allocations = allocations;
     }
 
     public static AllocatedRanges of(ClusterState state) {
-        List<Taken> taken = new ArrayList<>(NEVER);
+        List<Allocation> allocations = new ArrayList<>(SPECIAL_PURPOSE);
         for (NamedObject network : state.objects(NamedObject.KindCase.NETWORK)) {
             AddressRange.parse(network.getNetwork().getSubnet())
-                    .ifPresent(range -> taken.add(new Taken(range, range + " of network " + network.getName()
+                    .ifPresent(range -> allocations.add(new Allocation(range, range + " of network " + network.getName()
                             + (network.getSuperseded() ? ", which is removed once its last task has stopped" : ""))));
         }
         state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse)
-                .ifPresent(range -> taken.add(new Taken(range, range + ", by which nodes reach each other")));
-        state.nodes().forEach(node -> taken.addAll(ofMachine(node)));
-        return new AllocatedRanges(taken);
+                .ifPresent(range -> allocations.add(new Allocation(range, range + ", by which nodes reach each other")));
+        state.nodes().forEach(node -> allocations.addAll(ofHost(node)));
+        return new AllocatedRanges(allocations);
     }
 
     /**
      * Returns the ranges to which a node's host has its own routes. A default route does not count, because every more
      * specific route takes precedence over it.
      */
-    static List<Taken> ofMachine(Node node) {
-        List<Taken> taken = new ArrayList<>();
+    static List<Allocation> ofHost(Node node) {
+        List<Allocation> allocations = new ArrayList<>();
         for (MachineRange range : node.getDescription().getNetworks().getRangesList()) {
             AddressRange.parse(range.getSubnet())
-                    .filter(found -> found.prefix() > 0)
-                    .ifPresent(found -> taken.add(new Taken(found,
-                            found + " (" + range.getInterface() + ") on " + node.getName())));
+                    .filter(parsed -> parsed.prefix() > 0)
+                    .ifPresent(parsed -> allocations.add(new Allocation(parsed,
+                            parsed + " (" + range.getInterface() + ") on " + node.getName())));
         }
-        return taken;
+        return allocations;
     }
 
     /** Returns a copy with one more allocated range. */
-    public AllocatedRanges and(AddressRange range, String words) {
-        return new AllocatedRanges(Stream.concat(Stream.of(new Taken(range, words)), taken.stream()).toList());
+    public AllocatedRanges with(AddressRange range, String description) {
+        return new AllocatedRanges(Stream.concat(Stream.of(new Allocation(range, description)), allocations.stream()).toList());
     }
 
     /** Returns an allocation that overlaps the range, if any. */
-    public Optional<Taken> overlapping(AddressRange range) {
-        return taken.stream().filter(one -> one.range().overlaps(range)).findFirst();
+    public Optional<Allocation> overlapping(AddressRange range) {
+        return allocations.stream().filter(allocation -> allocation.range().overlaps(range)).findFirst();
     }
 
     /** Returns the first free range for a network. */
@@ -93,7 +93,7 @@ public final class AllocatedRanges {
     }
 
     private Stream<AddressRange> free(int prefix) {
-        return POOLS.stream().flatMap(pool -> parts(pool, prefix, false)).filter(this::isFree);
+        return POOLS.stream().flatMap(pool -> subnets(pool, prefix, false)).filter(this::isFree);
     }
 
     /**
@@ -101,19 +101,19 @@ public final class AllocatedRanges {
      * contiguous.
      */
     public Optional<AddressRange> freeForMesh() {
-        return POOLS.stream().flatMap(pool -> parts(pool, MESH_PREFIX, true)).filter(this::isFree).findFirst();
+        return POOLS.stream().flatMap(pool -> subnets(pool, MESH_PREFIX, true)).filter(this::isFree).findFirst();
     }
 
     private boolean isFree(AddressRange range) {
         return overlapping(range).isEmpty();
     }
 
-    private static Stream<AddressRange> parts(AddressRange pool, int prefix, boolean fromEnd) {
+    private static Stream<AddressRange> subnets(AddressRange pool, int prefix, boolean fromEnd) {
         int count = 1 << (prefix - pool.prefix());
-        return IntStream.range(0, count).mapToObj(i -> pool.part(prefix, fromEnd ? count - 1 - i : i));
+        return IntStream.range(0, count).mapToObj(i -> pool.subnet(prefix, fromEnd ? count - 1 - i : i));
     }
 
-    private static AddressRange range(String text) {
+    private static AddressRange parseRange(String text) {
         return AddressRange.parse(text).orElseThrow();
     }
 }

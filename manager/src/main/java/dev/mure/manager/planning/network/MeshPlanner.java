@@ -23,29 +23,29 @@ public final class MeshPlanner implements Planner {
      * Mesh addresses that no node gets: the network address, the secondary DNS server's address and the broadcast
      * address.
      */
-    private static final int NOT_FOR_NODES = 3;
+    private static final int RESERVED_ADDRESSES = 3;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Optional<AddressRange> mesh = state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse);
         if (mesh.isEmpty() || changed.nodes().isEmpty()) {
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         }
-        List<Node> without = state.nodes()
+        List<Node> unnumbered = state.nodes()
                 .stream()
-                .filter(node -> node.getMeshNumber() == 0 && !node.getLeaving() && MeshNodes.trouble(node).isEmpty())
+                .filter(node -> node.getMeshNumber() == 0 && !node.getLeaving() && MeshNodes.problem(node).isEmpty())
                 .toList();
-        if (without.isEmpty()) {
-            return Plan.NOTHING;
+        if (unnumbered.isEmpty()) {
+            return Plan.EMPTY;
         }
-        BitSet taken = new BitSet();
-        state.nodes().forEach(node -> taken.set(node.getMeshNumber()));
-        Plan.Draft plan = new Plan.Draft();
-        for (Node node : without) {
-            int number = taken.nextClearBit(1);
-            if (number <= mesh.get().size() - NOT_FOR_NODES) {
-                taken.set(number);
-                plan.meshNumber(node.getId(), number);
+        BitSet used = new BitSet();
+        state.nodes().forEach(node -> used.set(node.getMeshNumber()));
+        Plan.Builder plan = new Plan.Builder();
+        for (Node node : unnumbered) {
+            int number = used.nextClearBit(1);
+            if (number <= mesh.get().size() - RESERVED_ADDRESSES) {
+                used.set(number);
+                plan.setMeshNumber(node.getId(), number);
             }
         }
         return plan.build();

@@ -15,29 +15,29 @@ public final class NetworkLayouts {
 
     /** The feature level of stored layouts. */
     public static final int LEVEL =
-            NewFields.in(Network.newBuilder().setLayout(NetworkLayout.getDefaultInstance()).build()).level();
+            NewFields.of(Network.newBuilder().setLayout(NetworkLayout.getDefaultInstance()).build()).level();
 
     private NetworkLayouts() {}
 
     /** Returns the network's subnet layout; empty if the network has no range. */
-    public static Optional<SubnetLayout> parts(Network network) {
+    public static Optional<SubnetLayout> subnetLayout(Network network) {
         NetworkLayout layout = network.getLayout();
         return SubnetLayout.of(network.getSubnet(), layout.getVirtualIpPrefix(), layout.getNodePrefix());
     }
 
     public static NetworkLayout forNew(AddressRange range, boolean attachable) {
-        SubnetLayout parts = SubnetLayout.forNew(range, attachable);
-        return NetworkLayout.newBuilder().setVirtualIpPrefix(parts.virtualIpPrefix()).setNodePrefix(parts.nodePrefix())
+        SubnetLayout subnets = SubnetLayout.forNew(range, attachable);
+        return NetworkLayout.newBuilder().setVirtualIpPrefix(subnets.virtualIpPrefix()).setNodePrefix(subnets.nodePrefix())
                 .build();
     }
 
     /** Returns the reason why a new network cannot store its layout; empty if it can. */
-    public static Optional<String> obstacle(ClusterState state) {
-        if (!state.mayUseLevel(LEVEL)) {
+    public static Optional<String> unsupportedReason(ClusterState state) {
+        if (!state.canUseLevel(LEVEL)) {
             return Optional.of("a manager is older or does not answer");
         }
         return state.nodes().stream()
-                .filter(node -> MeshNodes.trouble(node).isEmpty() && node.getDescription().getFeatureLevel() < LEVEL)
+                .filter(node -> MeshNodes.problem(node).isEmpty() && node.getDescription().getFeatureLevel() < LEVEL)
                 .findFirst()
                 .map(node -> "the agent of " + node.getName() + " is older");
     }
@@ -45,7 +45,7 @@ public final class NetworkLayouts {
     /** Returns the mesh without the networks that an older agent would lay out wrongly. */
     public static Mesh forOlderAgents(Mesh mesh) {
         return mesh.toBuilder().clearNetworks()
-                .addAllNetworks(mesh.getNetworksList().stream().filter(one -> !one.getNetwork().hasLayout()).toList())
+                .addAllNetworks(mesh.getNetworksList().stream().filter(network -> !network.getNetwork().hasLayout()).toList())
                 .build();
     }
 }

@@ -18,18 +18,18 @@ public final class NetworkRemovalPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         if (changed.services().isEmpty() && changed.objects().isEmpty()
-                && changed.concernedServicesIn(state).stream().noneMatch(Service::getRemoved)) {
-            return Plan.NOTHING;
+                && changed.affectedServicesIn(state).stream().noneMatch(Service::getRemoved)) {
+            return Plan.EMPTY;
         }
         Set<String> unused = state.objects(KindCase.NETWORK).stream()
                 .filter(NamedObject::getSuperseded)
                 .map(NamedObject::getId)
                 .collect(Collectors.toCollection(TreeSet::new));
         if (unused.isEmpty()) {
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         }
         state.services().forEach(service -> unused.removeAll(TaskNetworks.of(state, service)));
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         unused.forEach(plan::removeObject);
         return plan.build();
     }

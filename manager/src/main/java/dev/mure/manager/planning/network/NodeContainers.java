@@ -23,6 +23,6 @@ public final class NodeContainers {
                         .setSetNodeContainers(
                                 SetNodeContainers.newBuilder().setNodeId(nodeId).setContainers(containers))
                         .build())
-                .filter(mutation -> NewFields.in(mutation).level() <= state.featureLevel());
+                .filter(mutation -> NewFields.of(mutation).level() <= state.featureLevel());
     }
 }

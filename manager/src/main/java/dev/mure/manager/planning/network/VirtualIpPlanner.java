@@ -28,19 +28,19 @@ public final class VirtualIpPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
-        Set<NetworkAddress> given = new HashSet<>();
+        Plan.Builder plan = new Plan.Builder();
+        Set<NetworkAddress> allocated = new HashSet<>();
         // A changed or removed service may have released an address that other services are waiting for.
         Collection<Service> services =
-                changed.services().isEmpty() ? changed.concernedServicesIn(state) : state.services();
+                changed.services().isEmpty() ? changed.affectedServicesIn(state) : state.services();
         for (Service service : services) {
-            if (!changed.services().contains(service.getId()) && isSettled(state, service)
+            if (!changed.services().contains(service.getId()) && isConverged(state, service)
                     && (changed.services().isEmpty() || !hadOtherNetworks(state, service))) {
                 continue;
             }
-            List<NetworkAddress> addresses = addresses(state, service, given);
+            List<NetworkAddress> addresses = addresses(state, service, allocated);
             if (!addresses.equals(service.getVirtualIpsList())) {
-                plan.virtualIps(service.getId(), addresses);
+                plan.setVirtualIps(service.getId(), addresses);
             }
         }
         return plan.build();
@@ -50,33 +50,33 @@ public final class VirtualIpPlanner implements Planner {
      * True if the service has virtual IPs in exactly the networks of its spec. Changes of its tasks, which may number
      * thousands, can then be ignored.
      */
-    private static boolean isSettled(ClusterState state, Service service) {
-        List<String> wanted = isWithout(service)
+    private static boolean isConverged(ClusterState state, Service service) {
+        List<String> desired = usesDnsRoundRobin(service)
                 ? List.of()
                 : state.currentRevision(service).map(Revision::getTask).map(TaskNetworks::of).orElse(List.of());
-        return service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList().equals(wanted);
+        return service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList().equals(desired);
     }
 
     /** Tasks of an older revision may still be in a network that had no address left for the service. */
     private static boolean hadOtherNetworks(ClusterState state, Service service) {
         List<String> present = service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList();
-        return !isWithout(service) && state.revisionsOf(service.getId()).stream()
+        return !usesDnsRoundRobin(service) && state.revisionsOf(service.getId()).stream()
                 .anyMatch(revision -> !present.containsAll(TaskNetworks.of(revision.getTask())));
     }
 
-    private static boolean isWithout(Service service) {
+    private static boolean usesDnsRoundRobin(Service service) {
         return service.getEndpoint().getMode() == EndpointSpec.Mode.DNSRR;
     }
 
-    private static List<NetworkAddress> addresses(ClusterState state, Service service, Set<NetworkAddress> given) {
-        SortedSet<String> networks = isWithout(service) ? new TreeSet<>() : TaskNetworks.of(state, service);
+    private static List<NetworkAddress> addresses(ClusterState state, Service service, Set<NetworkAddress> allocated) {
+        SortedSet<String> networks = usesDnsRoundRobin(service) ? new TreeSet<>() : TaskNetworks.of(state, service);
         List<NetworkAddress> addresses = new ArrayList<>();
         for (String network : networks) {
             service.getVirtualIpsList()
                     .stream()
                     .filter(address -> address.getNetworkId().equals(network))
                     .findFirst()
-                    .or(() -> free(state, network, service, given))
+                    .or(() -> allocate(state, network, service, allocated))
                     .ifPresent(addresses::add);
         }
         return addresses;
@@ -86,25 +86,25 @@ public final class VirtualIpPlanner implements Planner {
      * Allocates a free virtual IP. The search starts at an offset derived from the service id, so that the address of a
      * removed service is not reused immediately.
      */
-    private static Optional<NetworkAddress> free(ClusterState state, String network, Service service,
-            Set<NetworkAddress> given) {
-        Optional<SubnetLayout> parts = TaskNetworks.find(state, network)
+    private static Optional<NetworkAddress> allocate(ClusterState state, String network, Service service,
+            Set<NetworkAddress> allocated) {
+        Optional<SubnetLayout> layout = TaskNetworks.find(state, network)
                 .map(NamedObject::getNetwork)
-                .flatMap(NetworkLayouts::parts);
-        if (parts.isEmpty()) {
+                .flatMap(NetworkLayouts::subnetLayout);
+        if (layout.isEmpty()) {
             return Optional.empty();
         }
-        Set<NetworkAddress> taken = new HashSet<>(given);
-        state.services().forEach(other -> taken.addAll(other.getVirtualIpsList()));
-        int count = parts.get().services();
-        int begin = Math.floorMod(service.getId().hashCode(), count);
+        Set<NetworkAddress> used = new HashSet<>(allocated);
+        state.services().forEach(other -> used.addAll(other.getVirtualIpsList()));
+        int count = layout.get().maxServices();
+        int offset = Math.floorMod(service.getId().hashCode(), count);
         for (int i = 0; i < count; i++) {
             NetworkAddress address = NetworkAddress.newBuilder()
                     .setNetworkId(network)
-                    .setAddress(parts.get().virtualIps().address(1 + (begin + i) % count))
+                    .setAddress(layout.get().virtualIps().address(1 + (offset + i) % count))
                     .build();
-            if (!taken.contains(address)) {
-                given.add(address);
+            if (!used.contains(address)) {
+                allocated.add(address);
                 return Optional.of(address);
             }
         }

@@ -50,13 +50,13 @@ final class EvictionPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         boolean draining = state.nodes().stream().anyMatch(node -> node.getAvailability() == Node.Availability.DRAIN);
-        Set<String> unsettled = unsettledByNodes(state, changed);
-        for (Service service : changed.concernedServicesIn(state)) {
-            boolean possible = draining || unsettled.contains(service.getId()) || isChoosy(state, service);
-            if (!service.getRemoved() && service.hasReplicated() && possible) {
-                new Evictions(state, service, nowMillis, plan).go();
+        Set<String> affected = affectedByNodeChanges(state, changed);
+        for (Service service : changed.affectedServicesIn(state)) {
+            boolean mayEvict = draining || affected.contains(service.getId()) || hasNodeRequirements(state, service);
+            if (!service.getRemoved() && service.hasReplicated() && mayEvict) {
+                new Evictions(state, service, nowMillis, plan).run();
             }
         }
         return plan.build();
@@ -67,25 +67,25 @@ final class EvictionPlanner implements Planner {
      * needed. In a large cluster nodes change constantly, and most changes do not justify scanning all slots of their
      * services.
      */
-    private static Set<String> unsettledByNodes(ClusterState state, Changes changed) {
+    private static Set<String> affectedByNodeChanges(ClusterState state, Changes changed) {
         if (changed.nodes().isEmpty()) {
             return Set.of();
         }
         return changed.slotsIn(state)
                 .stream()
-                .filter(slot -> slot.wanted().stream().filter(task -> EffectiveTaskState.holds(state, task)).count() > 1
-                        || slot.wanted().stream().anyMatch(task -> Eviction.due(state, task)))
+                .filter(slot -> slot.desiredTasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).count() > 1
+                        || slot.desiredTasks().stream().anyMatch(task -> Eviction.isDue(state, task)))
                 .map(slot -> slot.id().serviceId())
                 .collect(Collectors.toSet());
     }
 
     /** True if some nodes may be unsuitable for the service, because it has constraints or uses newer features. */
-    private static boolean isChoosy(ClusterState state, Service service) {
+    private static boolean hasNodeRequirements(ClusterState state, Service service) {
         return state.revisionsOf(service.getId())
                 .stream()
                 .map(Revision::getTask)
                 .anyMatch(spec -> spec.getPlacement().getConstraintsCount() > 0
-                        || !NewFields.in(spec).equals(NewFields.NONE));
+                        || !NewFields.of(spec).equals(NewFields.NONE));
     }
 
     /** Plans the evictions of one service. */
@@ -93,51 +93,51 @@ final class EvictionPlanner implements Planner {
         private final ClusterState state;
         private final Service service;
         private final CurrentSpec current;
-        private final boolean rolling;
+        private final boolean rolloutInProgress;
         private final long nowMillis;
-        private final Plan.Draft plan;
-        private final DataLocator data;
+        private final Plan.Builder plan;
+        private final DataLocator dataLocator;
         private final RemovalFence fence;
 
-        Evictions(ClusterState state, Service service, long nowMillis, Plan.Draft plan) {
+        Evictions(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
             this.state = state;
             this.service = service;
             this.current = new CurrentSpec(state, service);
-            this.rolling = state.rollout(service.getId()).filter(RolloutStates::underWay).isPresent();
+            this.rolloutInProgress = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent();
             this.nowMillis = nowMillis;
             this.plan = plan;
-            this.data = new DataLocator(state);
+            this.dataLocator = new DataLocator(state);
             this.fence = new RemovalFence(state);
         }
 
-        void go() {
+        void run() {
             List<Slot> slots = Slot.existingOf(state, service.getId());
-            if (slots.stream().filter(this::prepareElsewhere).count() > 0) {
+            if (slots.stream().filter(this::movePreparedTasks).count() > 0) {
                 // The slots have changed, so they are re-evaluated in the next pass.
                 return;
             }
-            slots.forEach(this::takeBackIfPointless);
-            List<Slot> due = slots.stream().filter(this::due).toList();
-            if (due.isEmpty()) {
+            slots.forEach(this::cancelUnneededSuccessor);
+            List<Slot> toEvict = slots.stream().filter(this::needsEviction).toList();
+            if (toEvict.isEmpty()) {
                 return;
             }
             DisruptionBudget budget = new DisruptionBudget(state, service, slots, nowMillis);
-            int left = budget.left();
-            if (left <= 0) {
-                budget.growsAtMillis().ifPresent(at -> plan.wake(TimerKey.service(service.getId()), at));
+            int budgetLeft = budget.remaining();
+            if (budgetLeft <= 0) {
+                budget.growsAtMillis().ifPresent(at -> plan.wakeAt(TimerKey.service(service.getId()), at));
             }
             long lanes = DisruptionBudget.lanes(service.getUpdate().getParallelism(), slots.size());
-            long free = lanes - due.stream().filter(slot -> successor(slot).isPresent()).count();
-            for (Slot slot : due) {
-                Task old = serving(slot).orElseThrow();
+            long freeLanes = lanes - toEvict.stream().filter(slot -> successor(slot).isPresent()).count();
+            for (Slot slot : toEvict) {
+                Task old = servingTask(slot).orElseThrow();
                 Optional<Task> successor = successor(slot);
                 if (successor.isPresent()) {
-                    if (mayStop(slot, old, successor.get(), left)) {
-                        plan.desire(old, TaskState.TASK_STATE_SHUTDOWN);
-                        left -= TaskStates.running(old) && !TaskStates.running(successor.get()) ? 1 : 0;
+                    if (mayStop(slot, old, successor.get(), budgetLeft)) {
+                        plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
+                        budgetLeft -= TaskStates.isRunning(old) && !TaskStates.isRunning(successor.get()) ? 1 : 0;
                     }
-                } else if (free > 0 && alone(slot)) {
-                    free -= begin(slot, old) ? 1 : 0;
+                } else if (freeLanes > 0 && hasSingleTask(slot)) {
+                    freeLanes -= startEviction(slot, old) ? 1 : 0;
                 }
             }
         }
@@ -146,32 +146,32 @@ final class EvictionPlanner implements Planner {
          * True if the slot's task must be evicted. A slot that a rollout replaces anyway is left to the rollout, unless
          * the eviction's successor is already running.
          */
-        private boolean due(Slot slot) {
-            return serving(slot).filter(task -> Eviction.due(state, task))
-                    .filter(task -> !rolling || current.clean(task)
-                            || successor(slot).filter(TaskStates::running).isPresent())
+        private boolean needsEviction(Slot slot) {
+            return servingTask(slot).filter(task -> Eviction.isDue(state, task))
+                    .filter(task -> !rolloutInProgress || current.isUpToDate(task)
+                            || successor(slot).filter(TaskStates::isRunning).isPresent())
                     .isPresent();
         }
 
         /** True if the old task is the only task that holds the slot. */
-        private boolean alone(Slot slot) {
-            return slot.wanted().stream().filter(task -> EffectiveTaskState.holds(state, task)).count() == 1;
+        private boolean hasSingleTask(Slot slot) {
+            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).count() == 1;
         }
 
         /** Returns the oldest serving task. A newer one, if any, is its replacement. */
-        private Optional<Task> serving(Slot slot) {
-            return slot.wanted().stream().filter(task -> EffectiveTaskState.serves(state, task)).findFirst();
+        private Optional<Task> servingTask(Slot slot) {
+            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)).findFirst();
         }
 
         private Optional<Task> successor(Slot slot) {
-            return serving(slot).flatMap(old -> slot.others(old)
+            return servingTask(slot).flatMap(old -> slot.otherTasks(old)
                     .stream()
-                    .filter(task -> EffectiveTaskState.holds(state, task) && sameSpec(old, task))
+                    .filter(task -> EffectiveTaskState.holdsSlot(state, task) && hasSameSpec(old, task))
                     .findFirst());
         }
 
-        private boolean sameSpec(Task old, Task task) {
-            return task.getRevision() == old.getRevision() || (current.clean(old) && current.clean(task));
+        private boolean hasSameSpec(Task old, Task task) {
+            return task.getRevision() == old.getRevision() || (current.isUpToDate(old) && current.isUpToDate(task));
         }
 
         /**
@@ -179,20 +179,20 @@ final class EvictionPlanner implements Planner {
          * the current placement applies.
          */
         private long revisionFor(Task old) {
-            return current.clean(old) ? current.revision() : old.getRevision();
+            return current.isUpToDate(old) ? current.revision() : old.getRevision();
         }
 
         /**
          * True if the old task may be stopped: the successor is running, or it is prepared, no other task of the slot
          * is stopping, and the disruption budget allows the stop.
          */
-        private boolean mayStop(Slot slot, Task old, Task successor, int left) {
+        private boolean mayStop(Slot slot, Task old, Task successor, int budgetLeft) {
             if (successor.getDesired().getState() == TaskState.TASK_STATE_RUNNING) {
-                return TaskStates.running(successor);
+                return TaskStates.isRunning(successor);
             }
-            boolean ready = !TaskStates.before(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
-            return (ready || waitsForNode(successor, old)) && slot.nothingStops(state)
-                    && fence.blockerOf(successor).isEmpty() && (left > 0 || !TaskStates.running(old));
+            boolean ready = !TaskStates.isBefore(successor.getStatus().getState(), TaskState.TASK_STATE_READY);
+            return (ready || waitsForNode(successor, old)) && slot.hasNoStoppingTasks(state)
+                    && fence.blockerOf(successor).isEmpty() && (budgetLeft > 0 || !TaskStates.isRunning(old));
         }
 
         /**
@@ -200,7 +200,7 @@ final class EvictionPlanner implements Planner {
          * is reactivated.
          */
         private boolean waitsForNode(Task successor, Task old) {
-            return EffectiveTaskState.unassigned(successor) && data.of(successor).isOnly(old.getNodeId()) && state
+            return EffectiveTaskState.isUnassigned(successor) && dataLocator.of(successor).isOnly(old.getNodeId()) && state
                     .node(old.getNodeId())
                     .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
                     .isPresent();
@@ -210,44 +210,44 @@ final class EvictionPlanner implements Planner {
          * Creates the successor and returns true, unless the slot has to wait. A failed successor is retried with the
          * backoff of the restart policy.
          */
-        private boolean begin(Slot slot, Task old) {
+        private boolean startEviction(Slot slot, Task old) {
             Optional<Task> failed = slot.tasks()
                     .stream()
-                    .filter(task -> task.getPredecessorId().equals(old.getId()) && TaskStates.ended(task)
+                    .filter(task -> task.getPredecessorId().equals(old.getId()) && TaskStates.isTerminal(task)
                             && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN)
                     .reduce((older, newer) -> newer);
-            int inARow = failed.map(task -> task.getRestart().getInARow() + 1).orElse(0);
+            int consecutiveRestarts = failed.map(task -> task.getRestart().getInARow() + 1).orElse(0);
             long notBefore = failed.map(task -> task.getStatus().getClockMillis()
                     + Math.max(1_000, RestartPolicyRule.delayMillis(
-                            EffectiveTaskState.restartPolicy(state, task), inARow)))
+                            EffectiveTaskState.restartPolicy(state, task), consecutiveRestarts)))
                     .orElse(0L);
             if (nowMillis < notBefore) {
-                plan.wake(TimerKey.service(service.getId()), notBefore);
+                plan.wakeAt(TimerKey.service(service.getId()), notBefore);
                 return false;
             }
-            boolean mayRunBeside = TaskStates.running(old) && overlaps() && !data.isAtHome(old);
-            if (mayRunBeside && !slot.nothingStops(state)) {
+            boolean mayStartFirst = TaskStates.isRunning(old) && allowsStartFirst() && !dataLocator.isTiedToItsNode(old);
+            if (mayStartFirst && !slot.hasNoStoppingTasks(state)) {
                 return false;
             }
             // Checked last, because the result also changes with nodes that are unrelated to the service.
-            boolean beside = mayRunBeside && isRoomBeside(old);
-            Task.Builder next = NewTask.heldBack(ids, slot.id(), revisionFor(old), Optional.of(old));
-            if (inARow > 0) {
-                next.setRestart(Restart.newBuilder().setInARow(inARow).setAttempts(old.getRestart().getAttempts()));
+            boolean startFirst = mayStartFirst && choosesStartFirst(old);
+            Task.Builder successor = NewTask.heldBack(ids, slot.id(), revisionFor(old), Optional.of(old));
+            if (consecutiveRestarts > 0) {
+                successor.setRestart(Restart.newBuilder().setInARow(consecutiveRestarts).setAttempts(old.getRestart().getAttempts()));
             }
-            if (beside) {
-                next.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
+            if (startFirst) {
+                successor.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
             }
-            plan.create(next.build());
+            plan.create(successor.build());
             return true;
         }
 
         /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */
-        private boolean overlaps() {
+        private boolean allowsStartFirst() {
             return switch (service.getUpdate().getOrder()) {
                 case START_FIRST -> true;
                 case AUTO -> state.currentRevision(service)
-                        .filter(revision -> LocalVolumes.hasLastingData(revision.getTask()))
+                        .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
                         .isEmpty();
                 case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> false;
             };
@@ -257,20 +257,20 @@ final class EvictionPlanner implements Planner {
          * True if the new task should start first. START_FIRST waits for capacity if necessary; AUTO falls back to
          * stopping the old task first.
          */
-        private boolean isRoomBeside(Task old) {
+        private boolean choosesStartFirst(Task old) {
             return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
                     || state.revision(service.getId(), revisionFor(old))
-                            .filter(revision -> ClusterCapacity.missingBeside(state, service, revision, old).isEmpty())
+                            .filter(revision -> ClusterCapacity.startFirstBlocker(state, service, revision, old).isEmpty())
                             .isPresent();
         }
 
-        private boolean prepareElsewhere(Slot slot) {
+        private boolean movePreparedTasks(Slot slot) {
             boolean moved = false;
-            for (Task task : slot.wanted()) {
+            for (Task task : slot.desiredTasks()) {
                 boolean prepared = task.getDesired().getState() == TaskState.TASK_STATE_READY;
-                if (prepared && EffectiveTaskState.holds(state, task) && Eviction.due(state, task)) {
-                    plan.create(NewTask.inPlaceOf(ids, task, task.getRevision()).build());
-                    plan.takeBack(task);
+                if (prepared && EffectiveTaskState.holdsSlot(state, task) && Eviction.isDue(state, task)) {
+                    plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
+                    plan.cancel(task);
                     moved = true;
                 }
             }
@@ -281,13 +281,13 @@ final class EvictionPlanner implements Planner {
          * Cancels a successor that is no longer needed, because the node was reactivated before the move finished, or
          * came back before the successor was started.
          */
-        private void takeBackIfPointless(Slot slot) {
-            Optional<Task> old = serving(slot);
-            if (old.isPresent() && !Eviction.due(state, old.get())) {
+        private void cancelUnneededSuccessor(Slot slot) {
+            Optional<Task> old = servingTask(slot);
+            if (old.isPresent() && !Eviction.isDue(state, old.get())) {
                 successor(slot)
                         .filter(task -> task.getPredecessorId().equals(old.get().getId())
                                 || task.getDesired().getState() == TaskState.TASK_STATE_READY)
-                        .ifPresent(plan::takeBack);
+                        .ifPresent(plan::cancel);
             }
         }
     }

@@ -23,14 +23,14 @@ final class FilePlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         if (changed.services().isEmpty() && changed.objects().isEmpty()) {
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         }
         List<NamedObject> superseded = Stream.of(KindCase.SECRET, KindCase.CONFIG)
                 .flatMap(kind -> state.objects(kind).stream())
                 .filter(NamedObject::getSuperseded)
                 .toList();
         if (superseded.isEmpty()) {
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         }
         Set<String> needed = state.services().stream()
                 .map(Service::getId)
@@ -42,7 +42,7 @@ final class FilePlanner implements Planner {
             needed.addAll(stack.getRollout().getReplacedFileIdsList());
             needed.addAll(stack.getPrevious().getReplacedFileIdsList());
         });
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         superseded.stream().map(NamedObject::getId).filter(id -> !needed.contains(id)).forEach(plan::removeObject);
         return plan.build();
     }

@@ -39,17 +39,17 @@ import java.util.stream.Collectors;
 public final class GlobalPlanner implements Planner {
 
     private final IdSource ids;
-    private final int mostAtOnce;
+    private final int batchSize;
 
-    GlobalPlanner(IdSource ids, int mostAtOnce) {
+    GlobalPlanner(IdSource ids, int batchSize) {
         this.ids = ids;
-        this.mostAtOnce = mostAtOnce;
+        this.batchSize = batchSize;
     }
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
-        for (Service service : toLookAt(state, changed)) {
+        Plan.Builder plan = new Plan.Builder();
+        for (Service service : servicesToReconcile(state, changed)) {
             if (!service.getRemoved() && service.hasGlobal()) {
                 reconcile(state, service, plan);
             }
@@ -61,15 +61,15 @@ public final class GlobalPlanner implements Planner {
      * Includes jobs whose tasks changed, because a job's slot on a drained node may have to be removed when its task
      * terminates.
      */
-    private static Collection<Service> toLookAt(ClusterState state, Changes changed) {
+    private static Collection<Service> servicesToReconcile(ClusterState state, Changes changed) {
         return changed.nodes().isEmpty()
-                ? changed.concernedServicesIn(state).stream()
+                ? changed.affectedServicesIn(state).stream()
                         .filter(service -> service.hasJob() || changed.services().contains(service.getId()))
                         .toList()
                 : state.services();
     }
 
-    private void reconcile(ClusterState state, Service service, Plan.Draft plan) {
+    private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
         Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
         Map<String, Slot> byNode = new TreeMap<>();
         List<Slot> slots = Slot.existingOf(state, service.getId());
@@ -77,34 +77,34 @@ public final class GlobalPlanner implements Planner {
         List<Slot> surplus = slots.stream().filter(slot -> {
             String nodeId = slot.tasks().getLast().getOnlyNodeId();
             return !slot.equals(byNode.get(nodeId))
-                    || (state.node(nodeId).filter(node -> mayKeep(revision, node)).isEmpty()
-                            && !staysForJob(state, service, slot));
+                    || (state.node(nodeId).filter(node -> mayKeepSlot(revision, node)).isEmpty()
+                            && !isKeptForJob(state, service, slot));
         }).toList();
-        List<Node> without = state.nodes().stream()
-                .filter(node -> !byNode.containsKey(node.getId()) && mayGet(revision, node))
+        List<Node> nodesWithoutSlot = state.nodes().stream()
+                .filter(node -> !byNode.containsKey(node.getId()) && mayGetSlot(revision, node))
                 .toList();
-        surplus.stream().limit(mostAtOnce).forEach(plan::remove);
-        fill(state, service, without.stream().limit(mostAtOnce).toList(), plan);
-        if (Math.max(surplus.size(), without.size()) > mostAtOnce) {
-            plan.goOn(TimerKey.service(service.getId()));
+        surplus.stream().limit(batchSize).forEach(plan::remove);
+        createSlots(state, service, nodesWithoutSlot.stream().limit(batchSize).toList(), plan);
+        if (Math.max(surplus.size(), nodesWithoutSlot.size()) > batchSize) {
+            plan.continueNextRound(TimerKey.service(service.getId()));
         }
     }
 
-    private void fill(ClusterState state, Service service, List<Node> nodes, Plan.Draft plan) {
-        Set<Integer> taken = Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
+    private void createSlots(ClusterState state, Service service, List<Node> nodes, Plan.Builder plan) {
+        Set<Integer> usedNumbers = Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
         boolean fenced = !nodes.isEmpty() && new RemovalFence(state).mayBlock(service);
         int number = 1;
         for (Node node : nodes) {
-            Optional<Task> leaving = leaving(state, service, node);
-            if (leaving.isPresent()) {
-                plan.create(NewTask.heldBack(ids, new SlotId(service.getId(), leaving.get().getSlot()),
-                        service.getRevision(), leaving).build());
+            Optional<Task> stopping = stoppingTask(state, service, node);
+            if (stopping.isPresent()) {
+                plan.create(NewTask.heldBack(ids, new SlotId(service.getId(), stopping.get().getSlot()),
+                        service.getRevision(), stopping).build());
                 continue;
             }
-            while (!taken.add(number)) {
+            while (!usedNumbers.add(number)) {
                 number++;
             }
-            plan.create(NewTask.first(ids, new SlotId(service.getId(), number), service, fenced)
+            plan.create(NewTask.firstInSlot(ids, new SlotId(service.getId(), number), service, fenced)
                     .setOnlyNodeId(node.getId())
                     .build());
         }
@@ -114,11 +114,11 @@ public final class GlobalPlanner implements Planner {
      * Returns the service's task that is still stopping on the node, for example after a drain was reverted. The next
      * task must wait for it to terminate.
      */
-    private static Optional<Task> leaving(ClusterState state, Service service, Node node) {
+    private static Optional<Task> stoppingTask(ClusterState state, Service service, Node node) {
         return state.tasksOnNode(node.getId())
                 .stream()
                 .filter(task -> task.getServiceId().equals(service.getId())
-                        && task.getOnlyNodeId().equals(node.getId()) && TaskStates.occupies(task))
+                        && task.getOnlyNodeId().equals(node.getId()) && TaskStates.occupiesNode(task))
                 .reduce((older, newer) -> newer);
     }
 
@@ -126,33 +126,33 @@ public final class GlobalPlanner implements Planner {
      * True if the slot must be kept for a job. A job that has started on a node finishes there, and its slot then
      * prevents it from running there again in the same run.
      */
-    private static boolean staysForJob(ClusterState state, Service service, Slot slot) {
+    private static boolean isKeptForJob(ClusterState state, Service service, Slot slot) {
         if (!service.hasJob()) {
             return false;
         }
         CurrentSpec current = new CurrentSpec(state, service);
-        return slot.wanted().isEmpty()
-                ? slot.tasks().stream().anyMatch(current::inRun)
-                : slot.wanted().stream().anyMatch(task -> current.inRun(task) && Eviction.isStartedJob(state, task)
-                        && (TaskStates.ended(task) || state.node(task.getNodeId()).isPresent()));
+        return slot.desiredTasks().isEmpty()
+                ? slot.tasks().stream().anyMatch(current::isInCurrentRun)
+                : slot.desiredTasks().stream().anyMatch(task -> current.isInCurrentRun(task) && Eviction.isStartedJob(state, task)
+                        && (TaskStates.isTerminal(task) || state.node(task.getNodeId()).isPresent()));
     }
 
     /** True if at least one node is eligible for a slot of the service. */
-    public static boolean hasNodes(ClusterState state, Service service) {
+    public static boolean hasEligibleNodes(ClusterState state, Service service) {
         return state.currentRevision(service)
-                .filter(revision -> state.nodes().stream().anyMatch(node -> mayGet(revision, node))).isPresent();
+                .filter(revision -> state.nodes().stream().anyMatch(node -> mayGetSlot(revision, node))).isPresent();
     }
 
-    private static boolean mayKeep(Revision revision, Node node) {
-        return node.getAvailability() != Node.Availability.DRAIN && suits(revision, node);
+    private static boolean mayKeepSlot(Revision revision, Node node) {
+        return node.getAvailability() != Node.Availability.DRAIN && matchesPlacement(revision, node);
     }
 
-    private static boolean mayGet(Revision revision, Node node) {
+    private static boolean mayGetSlot(Revision revision, Node node) {
         return node.getState() == NodeState.NODE_STATE_READY && node.hasDescription()
-                && node.getAvailability() == Node.Availability.ACTIVE && suits(revision, node);
+                && node.getAvailability() == Node.Availability.ACTIVE && matchesPlacement(revision, node);
     }
 
-    private static boolean suits(Revision revision, Node node) {
-        return Constraints.met(revision.getTask().getPlacement(), node) && Platforms.of(revision).metBy(node);
+    private static boolean matchesPlacement(Revision revision, Node node) {
+        return Constraints.areMet(revision.getTask().getPlacement(), node) && Platforms.of(revision).isMetBy(node);
     }
 }

@@ -25,24 +25,24 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Runs each slot of a job once per run ({@link CurrentSpec#inRun}), up to the job's maximum concurrency. Tasks of an
+ * Runs each slot of a job once per run ({@link CurrentSpec#isInCurrentRun}), up to the job's maximum concurrency. Tasks of an
  * earlier run are stopped first. As with any service, the restart policy handles failed and lost tasks; their slots
  * keep counting toward the concurrency meanwhile.
  */
 final class JobPlanner implements Planner {
 
     private final IdSource ids;
-    private final int mostAtOnce;
+    private final int batchSize;
 
-    JobPlanner(IdSource ids, int mostAtOnce) {
+    JobPlanner(IdSource ids, int batchSize) {
         this.ids = ids;
-        this.mostAtOnce = mostAtOnce;
+        this.batchSize = batchSize;
     }
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
-        for (Service service : changed.concernedServicesIn(state)) {
+        Plan.Builder plan = new Plan.Builder();
+        for (Service service : changed.affectedServicesIn(state)) {
             if (!service.getRemoved() && service.hasJob()) {
                 reconcile(state, service, plan);
             }
@@ -50,7 +50,7 @@ final class JobPlanner implements Planner {
         return plan.build();
     }
 
-    private void reconcile(ClusterState state, Service service, Plan.Draft plan) {
+    private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
         CurrentSpec current = new CurrentSpec(state, service);
         List<Slot> slots = new ArrayList<>(Slot.existingOf(state, service.getId()));
         if (service.hasReplicated()) {
@@ -59,46 +59,46 @@ final class JobPlanner implements Planner {
             slots.removeAll(surplus);
         }
         slots.stream()
-                .flatMap(slot -> slot.wanted().stream())
-                .filter(task -> !current.inRun(task))
-                .forEach(task -> plan.desire(task, TaskState.TASK_STATE_SHUTDOWN));
+                .flatMap(slot -> slot.desiredTasks().stream())
+                .filter(task -> !current.isInCurrentRun(task))
+                .forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN));
         for (Slot slot : slots) {
             if (isDone(state, slot, current)) {
-                endRepeats(slot, plan);
+                cancelRetries(slot, plan);
             } else {
-                placeAgain(state, slot, current, plan);
+                reschedule(state, slot, current, plan);
             }
         }
-        long atWork = slots.stream().filter(slot -> slot.wanted().stream().anyMatch(current::inRun)).count();
-        long free = service.hasGlobal() ? mostAtOnce : service.getJob().getMaxConcurrent() - atWork;
-        List<Slot> waiting = slots.stream().filter(slot -> !hasBegun(slot, current)).toList();
-        List<Task> begun = new ArrayList<>();
-        waiting.stream().limit(Math.clamp(free, 0, mostAtOnce)).forEach(slot -> begun.add(NewTask
-                .heldBack(ids, slot.id(), service.getRevision(), slot.last()).build()));
+        long active = slots.stream().filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun)).count();
+        long free = service.hasGlobal() ? batchSize : service.getJob().getMaxConcurrent() - active;
+        List<Slot> waiting = slots.stream().filter(slot -> !hasStarted(slot, current)).toList();
+        List<Task> newTasks = new ArrayList<>();
+        waiting.stream().limit(Math.clamp(free, 0, batchSize)).forEach(slot -> newTasks.add(NewTask
+                .heldBack(ids, slot.id(), service.getRevision(), slot.lastDesired()).build()));
         if (service.hasReplicated()) {
-            begun.addAll(first(state, service, slots, Math.clamp(free - begun.size(), 0, mostAtOnce)));
+            newTasks.addAll(firstTasks(state, service, slots, Math.clamp(free - newTasks.size(), 0, batchSize)));
         }
-        begun.forEach(plan::create);
-        if (begun.size() >= mostAtOnce) {
-            plan.goOn(TimerKey.service(service.getId()));
+        newTasks.forEach(plan::create);
+        if (newTasks.size() >= batchSize) {
+            plan.continueNextRound(TimerKey.service(service.getId()));
         }
     }
 
     private static boolean isDone(ClusterState state, Slot slot, CurrentSpec current) {
         return slot.tasks()
                 .stream()
-                .anyMatch(task -> current.inRun(task)
+                .anyMatch(task -> current.isInCurrentRun(task)
                         && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
-                        && EffectiveTaskState.accomplished(state, task));
+                        && EffectiveTaskState.hasSucceeded(state, task));
     }
 
     /** Cancels the retries of a slot whose task was presumed lost or was to be moved, but completed after all. */
-    private static void endRepeats(Slot slot, Plan.Draft plan) {
-        for (Task task : slot.wanted()) {
+    private static void cancelRetries(Slot slot, Plan.Builder plan) {
+        for (Task task : slot.desiredTasks()) {
             if (task.getDesired().getState() == TaskState.TASK_STATE_READY) {
-                plan.takeBack(task);
-            } else if (!TaskStates.ended(task)) {
-                plan.desire(task, TaskState.TASK_STATE_SHUTDOWN);
+                plan.cancel(task);
+            } else if (!TaskStates.isTerminal(task)) {
+                plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN);
             }
         }
     }
@@ -107,24 +107,24 @@ final class JobPlanner implements Planner {
      * After a placement change, replaces the tasks that cannot have started with one task that follows the new
      * placement.
      */
-    private void placeAgain(ClusterState state, Slot slot, CurrentSpec current, Plan.Draft plan) {
-        List<Task> outdated = slot.wanted().stream()
-                .filter(task -> task.getRevision() != current.revision() && current.inRun(task)
-                        && EffectiveTaskState.holds(state, task) && !Eviction.isStartedJob(state, task))
+    private void reschedule(ClusterState state, Slot slot, CurrentSpec current, Plan.Builder plan) {
+        List<Task> outdated = slot.desiredTasks().stream()
+                .filter(task -> task.getRevision() != current.revision() && current.isInCurrentRun(task)
+                        && EffectiveTaskState.holdsSlot(state, task) && !Eviction.isStartedJob(state, task))
                 .toList();
         if (outdated.isEmpty()) {
             return;
         }
         // A partially applied plan may already have created the replacement.
-        if (slot.wanted().stream()
-                .noneMatch(task -> task.getRevision() == current.revision() && EffectiveTaskState.holds(state, task))) {
-            plan.create(NewTask.inPlaceOf(ids, outdated.getLast(), current.revision()).build());
+        if (slot.desiredTasks().stream()
+                .noneMatch(task -> task.getRevision() == current.revision() && EffectiveTaskState.holdsSlot(state, task))) {
+            plan.create(NewTask.replacing(ids, outdated.getLast(), current.revision()).build());
         }
-        outdated.forEach(task -> plan.desire(task, TaskState.TASK_STATE_REMOVE));
+        outdated.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
     }
 
-    private static boolean hasBegun(Slot slot, CurrentSpec current) {
-        return slot.tasks().stream().anyMatch(current::inRun);
+    private static boolean hasStarted(Slot slot, CurrentSpec current) {
+        return slot.tasks().stream().anyMatch(current::isInCurrentRun);
     }
 
     /**
@@ -136,26 +136,26 @@ final class JobPlanner implements Planner {
         return surplus <= 0
                 ? List.of()
                 : slots.stream()
-                        .sorted(Comparator.comparing((Slot slot) -> slot.wanted().isEmpty() && hasBegun(slot, current))
+                        .sorted(Comparator.comparing((Slot slot) -> slot.desiredTasks().isEmpty() && hasStarted(slot, current))
                                 .thenComparing(Comparator.comparingInt(Slot::number).reversed()))
                         .limit(surplus)
                         .toList();
     }
 
     /** Builds the first tasks of slots that do not exist yet. */
-    private List<Task> first(ClusterState state, Service service, List<Slot> slots, int most) {
+    private List<Task> firstTasks(ClusterState state, Service service, List<Slot> slots, int limit) {
         List<Task> tasks = new ArrayList<>();
-        Set<Integer> taken = slots.stream().map(Slot::number).collect(Collectors.toSet());
-        int missing = Math.min(most, service.getReplicated().getReplicas() - slots.size());
+        Set<Integer> usedNumbers = slots.stream().map(Slot::number).collect(Collectors.toSet());
+        int missing = Math.min(limit, service.getReplicated().getReplicas() - slots.size());
         boolean fenced = missing > 0 && new RemovalFence(state).mayBlock(service);
         for (int number = 1; tasks.size() < missing; number++) {
-            if (!taken.contains(number)) {
+            if (!usedNumbers.contains(number)) {
                 SlotId id = new SlotId(service.getId(), number);
-                Optional<Task> leaving = Slot.of(state, id).tasks().stream().filter(TaskStates::occupies)
+                Optional<Task> stopping = Slot.of(state, id).tasks().stream().filter(TaskStates::occupiesNode)
                         .reduce((older, newer) -> newer);
-                tasks.add((leaving.isPresent()
-                        ? NewTask.heldBack(ids, id, service.getRevision(), leaving)
-                        : NewTask.first(ids, id, service, fenced)).build());
+                tasks.add((stopping.isPresent()
+                        ? NewTask.heldBack(ids, id, service.getRevision(), stopping)
+                        : NewTask.firstInSlot(ids, id, service, fenced)).build());
             }
         }
         return tasks;

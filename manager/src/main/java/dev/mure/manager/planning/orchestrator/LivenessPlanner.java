@@ -29,34 +29,34 @@ final class LivenessPlanner implements Planner {
      * Multiplies the grace period for an agent that is restarting. Its containers keep running, and moving them would
      * cause the very disruption that this avoids.
      */
-    private static final long RESTART = 3;
+    private static final long RESTART_GRACE_FACTOR = 3;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         for (Node node : changed.nodesIn(state)) {
             if (node.hasSession()) {
-                judge(state, node, nowMillis, plan);
+                reconcile(state, node, nowMillis, plan);
             }
         }
         return plan.build();
     }
 
-    private static void judge(ClusterState state, Node node, long nowMillis, Plan.Draft plan) {
+    private static void reconcile(ClusterState state, Node node, long nowMillis, Plan.Builder plan) {
         Session session = node.getSession();
         if (session.getLostClockMillis() == 0) {
             if (node.getState() != NodeState.NODE_STATE_READY) {
-                plan.nodeState(node.getId(), NodeState.NODE_STATE_READY, "");
+                plan.setNodeState(node.getId(), NodeState.NODE_STATE_READY, "");
             }
             return;
         }
-        long grace = session.getEndedByAgent() ? RESTART * graceMillis(state) : graceMillis(state);
-        long deadline = Math.max(Math.max(missedSinceMillis(state, session), leaderSinceMillis(state)) + grace,
-                awaitedUntilMillis(state, session));
+        long grace = session.getEndedByAgent() ? RESTART_GRACE_FACTOR * graceMillis(state) : graceMillis(state);
+        long deadline = Math.max(Math.max(graceStartMillis(state, session), leaderSinceMillis(state)) + grace,
+                restoreDeadlineMillis(state, session));
         if (nowMillis < deadline) {
-            plan.wake(TimerKey.node(node.getId()), deadline);
+            plan.wakeAt(TimerKey.node(node.getId()), deadline);
         } else if (node.getState() != NodeState.NODE_STATE_DOWN) {
-            plan.nodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, session, grace));
+            plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, session, grace));
         }
     }
 
@@ -64,14 +64,14 @@ final class LivenessPlanner implements Planner {
      * Returns the start of the grace period. A silent agent is detected only after several missed heartbeats, and the
      * last heartbeat period counts toward the grace period.
      */
-    private static long missedSinceMillis(ClusterState state, Session session) {
+    private static long graceStartMillis(ClusterState state, Session session) {
         long period = state.cluster().map(cluster -> StateTime.millis(cluster.getHeartbeatPeriod())).orElse(0L);
         return session.getLostClockMillis() - (session.getEndedByAgent() ? 0 : period);
     }
 
     private static String message(ClusterState state, Session session, long graceMillis) {
         Instant since = Instant.ofEpochSecond(StateTime.wallTime(state, session.getLostClockMillis()).getSeconds());
-        return OutageMessage.message(since, graceMillis);
+        return OutageMessage.format(since, graceMillis);
     }
 
     private static long leaderSinceMillis(ClusterState state) {
@@ -82,9 +82,9 @@ final class LivenessPlanner implements Planner {
      * Returns the extended deadline after a restore. An agent of a former manager must first find one of the new
      * managers, which depends on its operator.
      */
-    private static long awaitedUntilMillis(ClusterState state, Session session) {
-        boolean attachedBefore = state.node(session.getManagerId()).filter(Node::hasManager).isEmpty();
-        return attachedBefore ? state.cluster().map(Cluster::getAgentsAwaitedUntilClockMillis).orElse(0L) : 0;
+    private static long restoreDeadlineMillis(ClusterState state, Session session) {
+        boolean ofFormerManager = state.node(session.getManagerId()).filter(Node::hasManager).isEmpty();
+        return ofFormerManager ? state.cluster().map(Cluster::getAgentsAwaitedUntilClockMillis).orElse(0L) : 0;
     }
 
     private static long graceMillis(ClusterState state) {

@@ -18,7 +18,7 @@ public final class Planners {
      * A batch of thousands would block the leader's thread for a second and cause garbage collection pauses as long as
      * an election takes.
      */
-    private static final int MOST_AT_ONCE = 500;
+    private static final int DEFAULT_BATCH_SIZE = 500;
 
     private Planners() {}
 
@@ -33,7 +33,7 @@ public final class Planners {
      * @param ids the source of ids for new tasks
      */
     public static List<Planner> inOrder(IdSource ids) {
-        return inOrder(ids, MOST_AT_ONCE);
+        return inOrder(ids, DEFAULT_BATCH_SIZE);
     }
 
     /**
@@ -42,22 +42,22 @@ public final class Planners {
      * @param batchSize the maximum number of slots per service that one plan adds or removes, and of tasks that it
      *     schedules; the next plan follows immediately
      */
-    public static List<Planner> inOrder(IdSource ids, int mostAtOnce) {
+    public static List<Planner> inOrder(IdSource ids, int batchSize) {
         return List.of(
                 new LivenessPlanner(),
                 new VolumePlanner(),
                 new MeshPlanner(),
-                new RemovalPlanner(mostAtOnce),
-                new ReplicatedPlanner(ids, mostAtOnce),
-                new GlobalPlanner(ids, mostAtOnce),
-                new JobPlanner(ids, mostAtOnce),
+                new RemovalPlanner(batchSize),
+                new ReplicatedPlanner(ids, batchSize),
+                new GlobalPlanner(ids, batchSize),
+                new JobPlanner(ids, batchSize),
                 new RolloutPlanner(ids),
                 new RevisionPlanner(),
                 new RestartPlanner(ids),
                 new EvictionPlanner(ids),
                 new StartPlanner(),
                 new VirtualIpPlanner(),
-                new Scheduler(mostAtOnce),
+                new Scheduler(batchSize),
                 new ReaperPlanner(),
                 new NetworkRemovalPlanner(),
                 new FilePlanner());

@@ -26,29 +26,29 @@ import java.util.Set;
 final class ReaperPlanner implements Planner {
 
     private static final int DEFAULT_HISTORY_LIMIT = 5;
-    private static final int KEPT_REVISIONS = 10;
+    private static final int RETAINED_REVISIONS = 10;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         for (Task task : changed.tasksIn(state)) {
-            if (!TaskStates.wanted(task) && (toBeRemoved(task) || EffectiveTaskState.unassigned(task))) {
-                forgetWhenGone(state, task, plan);
+            if (!TaskStates.isDesired(task) && (isMarkedForRemoval(task) || EffectiveTaskState.isUnassigned(task))) {
+                pruneIfGone(state, task, plan);
             }
         }
         for (Slot slot : changed.slotsIn(state)) {
             trimHistory(state, slot, plan);
         }
-        for (Service service : changed.concernedServicesIn(state)) {
+        for (Service service : changed.affectedServicesIn(state)) {
             trimRevisions(state, service, plan);
         }
         return plan.build();
     }
 
     /** A task that never had a node never ran, so it leaves no history. */
-    private static void forgetWhenGone(ClusterState state, Task task, Plan.Draft plan) {
-        if (isOver(state, task)) {
-            forget(state, task, plan);
+    private static void pruneIfGone(ClusterState state, Task task, Plan.Builder plan) {
+        if (isGone(state, task)) {
+            prune(state, task, plan);
         }
     }
 
@@ -56,46 +56,46 @@ final class ReaperPlanner implements Planner {
      * True if the task can no longer be running, or can be abandoned. A task with persistent data on a node that is
      * down is retained, because no other task may start on that data before the task has terminated.
      */
-    private static boolean isOver(ClusterState state, Task task) {
-        return EffectiveTaskState.released(state, task)
-                && !(EffectiveTaskState.lost(state, task) && state.node(task.getNodeId()).isPresent()
-                        && LocalVolumes.hasLastingData(state, task));
+    private static boolean isGone(ClusterState state, Task task) {
+        return EffectiveTaskState.isReleased(state, task)
+                && !(EffectiveTaskState.isLost(state, task) && state.node(task.getNodeId()).isPresent()
+                        && LocalVolumes.hasPersistentData(state, task));
     }
 
     /**
      * Retains the newest tasks up to the limit, live tasks included. The last task of a permanently terminated slot is
      * retained regardless of the limit, because it prevents the slot from being refilled.
      */
-    private static void trimHistory(ClusterState state, Slot slot, Plan.Draft plan) {
+    private static void trimHistory(ClusterState state, Slot slot, Plan.Builder plan) {
         int limit = historyLimit(state);
         if (limit < 0) {
             return;
         }
-        List<Task> kept = slot.tasks().stream().filter(task -> !toBeRemoved(task)).toList();
-        Optional<Task> last = slot.wanted().isEmpty() ? slot.last() : Optional.empty();
-        int surplus = kept.size() - limit;
-        for (Task task : kept) {
+        List<Task> retained = slot.tasks().stream().filter(task -> !isMarkedForRemoval(task)).toList();
+        Optional<Task> last = slot.desiredTasks().isEmpty() ? slot.lastDesired() : Optional.empty();
+        int surplus = retained.size() - limit;
+        for (Task task : retained) {
             if (surplus > 0 && isHistory(state, task) && !last.equals(Optional.of(task))) {
-                forget(state, task, plan);
+                prune(state, task, plan);
                 surplus--;
             }
         }
     }
 
     private static boolean isHistory(ClusterState state, Task task) {
-        return !TaskStates.wanted(task) && !EffectiveTaskState.unassigned(task) && isOver(state, task);
+        return !TaskStates.isDesired(task) && !EffectiveTaskState.isUnassigned(task) && isGone(state, task);
     }
 
     /** Orphans a lost task first, so that its agent is instructed to clean it up when the node returns. */
-    private static void forget(ClusterState state, Task task, Plan.Draft plan) {
-        if (EffectiveTaskState.lost(state, task)) {
+    private static void prune(ClusterState state, Task task, Plan.Builder plan) {
+        if (EffectiveTaskState.isLost(state, task)) {
             plan.orphan(task, "the task's node is down");
         }
         plan.remove(task);
     }
 
-    private static void trimRevisions(ClusterState state, Service service, Plan.Draft plan) {
-        if (service.getRemoved() || state.revisionsOf(service.getId()).size() <= KEPT_REVISIONS) {
+    private static void trimRevisions(ClusterState state, Service service, Plan.Builder plan) {
+        if (service.getRemoved() || state.revisionsOf(service.getId()).size() <= RETAINED_REVISIONS) {
             return;
         }
         List<Revision> revisions = List.copyOf(state.revisionsOf(service.getId()));
@@ -113,13 +113,13 @@ final class ReaperPlanner implements Planner {
             needed.add(rollout.getToRevision());
         });
         state.tasksOfService(service.getId()).forEach(task -> needed.add(task.getRevision()));
-        revisions.subList(0, revisions.size() - KEPT_REVISIONS)
+        revisions.subList(0, revisions.size() - RETAINED_REVISIONS)
                 .stream()
                 .filter(revision -> !needed.contains(revision.getNumber()))
                 .forEach(revision -> plan.removeRevision(service.getId(), revision.getNumber()));
     }
 
-    private static boolean toBeRemoved(Task task) {
+    private static boolean isMarkedForRemoval(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_REMOVE;
     }
 

@@ -17,31 +17,31 @@ import java.util.List;
  */
 final class RemovalPlanner implements Planner {
 
-    private final int mostAtOnce;
+    private final int batchSize;
 
-    RemovalPlanner(int mostAtOnce) {
-        this.mostAtOnce = mostAtOnce;
+    RemovalPlanner(int batchSize) {
+        this.batchSize = batchSize;
     }
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         for (Service service : changed.servicesIn(state)) {
             if (service.getRemoved()) {
-                takeApart(state, service, plan);
+                tearDown(state, service, plan);
             }
         }
         return plan.build();
     }
 
-    private void takeApart(ClusterState state, Service service, Plan.Draft plan) {
+    private void tearDown(ClusterState state, Service service, Plan.Builder plan) {
         List<Task> tasks = state.tasksOfService(service.getId());
-        List<Task> left = tasks.stream()
+        List<Task> remaining = tasks.stream()
                 .filter(task -> task.getDesired().getState() != TaskState.TASK_STATE_REMOVE)
                 .toList();
-        left.stream().limit(mostAtOnce).forEach(task -> plan.desire(task, TaskState.TASK_STATE_REMOVE));
-        if (left.size() > mostAtOnce) {
-            plan.goOn(TimerKey.service(service.getId()));
+        remaining.stream().limit(batchSize).forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
+        if (remaining.size() > batchSize) {
+            plan.continueNextRound(TimerKey.service(service.getId()));
         }
         if (tasks.isEmpty()) {
             state.rollout(service.getId()).ifPresent(rollout -> plan.removeRollout(service.getId()));

@@ -26,16 +26,16 @@ import java.util.stream.Collectors;
 final class ReplicatedPlanner implements Planner {
 
     private final IdSource ids;
-    private final int mostAtOnce;
+    private final int batchSize;
 
-    ReplicatedPlanner(IdSource ids, int mostAtOnce) {
+    ReplicatedPlanner(IdSource ids, int batchSize) {
         this.ids = ids;
-        this.mostAtOnce = mostAtOnce;
+        this.batchSize = batchSize;
     }
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         for (Service service : changed.servicesIn(state)) {
             if (!service.getRemoved() && service.hasReplicated() && !service.hasJob()) {
                 reconcile(state, service, plan);
@@ -44,26 +44,26 @@ final class ReplicatedPlanner implements Planner {
         return plan.build();
     }
 
-    private void reconcile(ClusterState state, Service service, Plan.Draft plan) {
+    private void reconcile(ClusterState state, Service service, Plan.Builder plan) {
         List<Slot> slots = Slot.existingOf(state, service.getId());
         int replicas = service.getReplicated().getReplicas();
-        int next = Math.clamp(replicas, slots.size() - mostAtOnce, slots.size() + mostAtOnce);
-        if (slots.size() < next) {
-            scaleUp(state, service, slots, next, plan);
-        } else if (slots.size() > next) {
-            new ScaleDown(state).surplus(slots, next).forEach(plan::remove);
+        int nextSize = Math.clamp(replicas, slots.size() - batchSize, slots.size() + batchSize);
+        if (slots.size() < nextSize) {
+            scaleUp(state, service, slots, nextSize, plan);
+        } else if (slots.size() > nextSize) {
+            new ScaleDown(state).surplus(slots, nextSize).forEach(plan::remove);
         }
-        if (next != replicas) {
-            plan.goOn(TimerKey.service(service.getId()));
+        if (nextSize != replicas) {
+            plan.continueNextRound(TimerKey.service(service.getId()));
         }
     }
 
-    private void scaleUp(ClusterState state, Service service, List<Slot> slots, int replicas, Plan.Draft plan) {
-        Set<Integer> taken = slots.stream().map(Slot::number).collect(Collectors.toSet());
+    private void scaleUp(ClusterState state, Service service, List<Slot> slots, int replicas, Plan.Builder plan) {
+        Set<Integer> usedNumbers = slots.stream().map(Slot::number).collect(Collectors.toSet());
         int missing = replicas - slots.size();
         boolean fenced = new RemovalFence(state).mayBlock(service);
         for (int number = 1; missing > 0; number++) {
-            if (!taken.contains(number)) {
+            if (!usedNumbers.contains(number)) {
                 plan.create(firstTask(state, service, new SlotId(service.getId(), number), fenced));
                 missing--;
             }
@@ -75,13 +75,13 @@ final class ReplicatedPlanner implements Planner {
      * back until that task has terminated.
      */
     private Task firstTask(ClusterState state, Service service, SlotId id, boolean fenced) {
-        Optional<Task> leaving = Slot.of(state, id)
+        Optional<Task> stopping = Slot.of(state, id)
                 .tasks()
                 .stream()
-                .filter(TaskStates::occupies)
+                .filter(TaskStates::occupiesNode)
                 .reduce((older, newer) -> newer);
-        return leaving.isPresent()
-                ? NewTask.heldBack(ids, id, service.getRevision(), leaving).build()
-                : NewTask.first(ids, id, service, fenced).build();
+        return stopping.isPresent()
+                ? NewTask.heldBack(ids, id, service.getRevision(), stopping).build()
+                : NewTask.firstInSlot(ids, id, service, fenced).build();
     }
 }

@@ -29,9 +29,9 @@ final class RestartPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         for (Slot slot : changed.slotsIn(state)) {
-            repair(state, slot, plan);
+            reconcile(state, slot, plan);
         }
         return plan.build();
     }
@@ -40,21 +40,21 @@ final class RestartPlanner implements Planner {
      * Creates the replacement before shutting down its predecessor, so that a partially applied plan never leaves the
      * slot empty.
      */
-    private void repair(ClusterState state, Slot slot, Plan.Draft plan) {
-        List<Task> out = slot.wanted().stream().filter(task -> isOut(state, task)).toList();
-        if (out.isEmpty()) {
+    private void reconcile(ClusterState state, Slot slot, Plan.Builder plan) {
+        List<Task> toReplace = slot.desiredTasks().stream().filter(task -> needsReplacement(state, task)).toList();
+        if (toReplace.isEmpty()) {
             return;
         }
         RestartPolicyRule policy = new RestartPolicyRule(state, ids);
-        boolean held = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holds(state, task));
-        if (!held) {
-            Optional<Task> replacement = policy.replacementOf(out, slot.id());
+        boolean slotHeld = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holdsSlot(state, task));
+        if (!slotHeld) {
+            Optional<Task> replacement = policy.replacementOf(toReplace, slot.id());
             replacement.ifPresent(plan::create);
-            held = replacement.isPresent();
+            slotHeld = replacement.isPresent();
         }
-        for (Task task : out) {
-            if (!mayGoOn(state, slot, task, held)) {
-                plan.desire(task, TaskState.TASK_STATE_SHUTDOWN);
+        for (Task task : toReplace) {
+            if (!mayResume(state, slot, task, slotHeld)) {
+                plan.setDesiredState(task, TaskState.TASK_STATE_SHUTDOWN);
             }
         }
     }
@@ -63,9 +63,9 @@ final class RestartPlanner implements Planner {
      * A task that is pinned to a node that is down is not replaced, because it cannot run elsewhere. It continues when
      * the node returns.
      */
-    private static boolean isOut(ClusterState state, Task task) {
-        boolean lost = EffectiveTaskState.lost(state, task) && task.getOnlyNodeId().isEmpty();
-        return TaskStates.ended(task) || lost || EffectiveTaskState.givenUp(state, task);
+    private static boolean needsReplacement(ClusterState state, Task task) {
+        boolean lost = EffectiveTaskState.isLost(state, task) && task.getOnlyNodeId().isEmpty();
+        return TaskStates.isTerminal(task) || lost || EffectiveTaskState.isOnLeavingNode(state, task);
     }
 
     /**
@@ -73,10 +73,10 @@ final class RestartPlanner implements Planner {
      * returns, unless another task has been started by then. Without a replacement, the task stays desired only if it
      * has persistent data.
      */
-    private static boolean mayGoOn(ClusterState state, Slot slot, Task task, boolean held) {
-        return EffectiveTaskState.lost(state, task) && !EffectiveTaskState.givenUp(state, task)
+    private static boolean mayResume(ClusterState state, Slot slot, Task task, boolean slotHeld) {
+        return EffectiveTaskState.isLost(state, task) && !EffectiveTaskState.isOnLeavingNode(state, task)
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && (held || (slot.wanted().size() == 1 && LocalVolumes.hasLastingData(state, task)))
-                && slot.others(task).stream().noneMatch(other -> EffectiveTaskState.serves(state, other));
+                && (slotHeld || (slot.desiredTasks().size() == 1 && LocalVolumes.hasPersistentData(state, task)))
+                && slot.otherTasks(task).stream().noneMatch(other -> EffectiveTaskState.mayBeRunning(state, other));
     }
 }

@@ -32,7 +32,7 @@ final class RestartPolicyRule {
     private static final long DEFAULT_MAX_DELAY_MILLIS = 5 * 60_000;
 
     /** The base of the backoff if the policy has no delay. Applies from the second consecutive restart. */
-    private static final long LEAST_DELAY_MILLIS = 100;
+    private static final long MIN_DELAY_MILLIS = 100;
 
     private final ClusterState state;
     private final IdSource ids;
@@ -52,46 +52,46 @@ final class RestartPolicyRule {
         long revision = revisionFor(tasks.getFirst());
         Optional<Task> successor = tasks.stream()
                 .skip(1)
-                .filter(task -> TaskStates.ended(task) && task.getRevision() == revision)
+                .filter(task -> TaskStates.isTerminal(task) && task.getRevision() == revision)
                 .reduce((older, newer) -> newer)
-                .filter(_ -> !TaskStates.ended(tasks.getFirst()));
+                .filter(_ -> !TaskStates.isTerminal(tasks.getFirst()));
         return successor.map(Stream::of).orElseGet(tasks::stream).flatMap(task -> replacementOf(task, slot).stream())
                 .findFirst();
     }
 
     private Optional<Task> replacementOf(Task task, SlotId slot) {
         RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
-        if (!allows(policy, task)) {
+        if (!allowsRestart(policy, task)) {
             return Optional.empty();
         }
         long revision = revisionFor(task);
         Task.Builder replacement = NewTask.heldBack(ids, slot, revision, Optional.of(task));
-        restart(policy, task, revision).ifPresent(replacement::setRestart);
+        nextRestart(policy, task, revision).ifPresent(replacement::setRestart);
         return Optional.of(replacement.build());
     }
 
     private long revisionFor(Task task) {
         return state.service(task.getServiceId())
                 .map(service -> new CurrentSpec(state, service))
-                .filter(current -> current.clean(task))
+                .filter(current -> current.isUpToDate(task))
                 .map(CurrentSpec::revision)
                 .orElse(task.getRevision());
     }
 
-    private static boolean allows(RestartPolicy policy, Task task) {
+    private static boolean allowsRestart(RestartPolicy policy, Task task) {
         return switch (policy.getCondition()) {
             case NONE -> false;
             case ON_FAILURE ->
-                    task.getStatus().getState() != TaskState.TASK_STATE_COMPLETE && attemptsLeft(policy, task);
-            case ANY, CONDITION_UNSPECIFIED, UNRECOGNIZED -> attemptsLeft(policy, task);
+                    task.getStatus().getState() != TaskState.TASK_STATE_COMPLETE && hasAttemptsLeft(policy, task);
+            case ANY, CONDITION_UNSPECIFIED, UNRECOGNIZED -> hasAttemptsLeft(policy, task);
         };
     }
 
-    private static boolean attemptsLeft(RestartPolicy policy, Task task) {
+    private static boolean hasAttemptsLeft(RestartPolicy policy, Task task) {
         if (policy.getMaxAttempts() == 0 || isBlameless(task)) {
             return true;
         }
-        int used = hasWindow(policy) ? inWindow(policy, task).size() : task.getRestart().getAttempts();
+        int used = hasWindow(policy) ? restartsInWindow(policy, task).size() : task.getRestart().getAttempts();
         return used < policy.getMaxAttempts();
     }
 
@@ -99,50 +99,50 @@ final class RestartPolicyRule {
      * Builds the replacement's restart counters. They carry over between tasks of one revision and are reset for
      * another revision.
      */
-    private static Optional<Restart> restart(RestartPolicy policy, Task task, long revision) {
-        Optional<Restart> before =
+    private static Optional<Restart> nextRestart(RestartPolicy policy, Task task, long revision) {
+        Optional<Restart> previous =
                 Optional.of(task)
                         .filter(old -> old.hasRestart() && old.getRevision() == revision)
                         .map(Task::getRestart);
         if (isBlameless(task)) {
-            return before.map(restart -> restart.toBuilder().clearNotBeforeClockMillis().build());
+            return previous.map(restart -> restart.toBuilder().clearNotBeforeClockMillis().build());
         }
-        int inARow = ranWell(policy, task) ? 1 : before.map(Restart::getInARow).orElse(0) + 1;
+        int consecutiveRestarts = ranStably(policy, task) ? 1 : previous.map(Restart::getInARow).orElse(0) + 1;
         Restart.Builder next = Restart.newBuilder()
-                .setNotBeforeClockMillis(endOf(task) + delayMillis(policy, inARow))
-                .setInARow(inARow)
-                .setAttempts(before.map(Restart::getAttempts).orElse(0) + 1);
+                .setNotBeforeClockMillis(endMillis(task) + delayMillis(policy, consecutiveRestarts))
+                .setInARow(consecutiveRestarts)
+                .setAttempts(previous.map(Restart::getAttempts).orElse(0) + 1);
         if (hasWindow(policy) && policy.getMaxAttempts() > 0) {
-            before.ifPresent(restart -> next.addAllRecentClockMillis(inWindow(policy, task)));
-            next.addRecentClockMillis(endOf(task));
+            previous.ifPresent(restart -> next.addAllRecentClockMillis(restartsInWindow(policy, task)));
+            next.addRecentClockMillis(endMillis(task));
         }
         return Optional.of(next.build());
     }
 
     private static boolean isBlameless(Task task) {
-        return !TaskStates.ended(task) || EffectiveTaskState.gaveWayForRegistry(task);
+        return !TaskStates.isTerminal(task) || EffectiveTaskState.timedOutOnRegistry(task);
     }
 
-    private static boolean ranWell(RestartPolicy policy, Task task) {
-        long since = task.getStatus().getRunningClockMillis();
-        return since > 0 && endOf(task) - since >= maxDelayMillis(policy);
+    private static boolean ranStably(RestartPolicy policy, Task task) {
+        long runningSince = task.getStatus().getRunningClockMillis();
+        return runningSince > 0 && endMillis(task) - runningSince >= maxDelayMillis(policy);
     }
 
     /**
      * Returns the delay before the n-th consecutive restart. If the policy has no delay, the first restart is
      * immediate.
      */
-    static long delayMillis(RestartPolicy policy, int inARow) {
+    static long delayMillis(RestartPolicy policy, int consecutiveRestarts) {
         long delay = StateTime.millis(policy.getDelay());
         if (delay == 0) {
-            return inARow < 2 ? 0 : doubled(LEAST_DELAY_MILLIS, inARow - 2, maxDelayMillis(policy));
+            return consecutiveRestarts < 2 ? 0 : backoff(MIN_DELAY_MILLIS, consecutiveRestarts - 2, maxDelayMillis(policy));
         }
-        return doubled(delay, inARow - 1, maxDelayMillis(policy));
+        return backoff(delay, consecutiveRestarts - 1, maxDelayMillis(policy));
     }
 
-    private static long doubled(long delayMillis, int times, long mostMillis) {
+    private static long backoff(long delayMillis, int times, long maxMillis) {
         int doublings = Math.min(times, Long.numberOfLeadingZeros(delayMillis) - 2);
-        return Math.min(delayMillis << Math.max(0, doublings), mostMillis);
+        return Math.min(delayMillis << Math.max(0, doublings), maxMillis);
     }
 
     private static long maxDelayMillis(RestartPolicy policy) {
@@ -155,13 +155,13 @@ final class RestartPolicyRule {
      * adds to the policy's own delay is excluded from the window; otherwise a crash loop would slow down until it never
      * reached the maximum number of attempts.
      */
-    private static List<Long> inWindow(RestartPolicy policy, Task task) {
+    private static List<Long> restartsInWindow(RestartPolicy policy, Task task) {
         List<Long> restarts = task.getRestart().getRecentClockMillisList();
-        long begin = endOf(task) - StateTime.millis(policy.getWindow());
+        long windowStart = endMillis(task) - StateTime.millis(policy.getWindow());
         int first = restarts.size();
-        for (int inARow = task.getRestart().getInARow(); first > 0; inARow--) {
-            begin -= inARow > 0 ? delayMillis(policy, inARow) - StateTime.millis(policy.getDelay()) : 0;
-            if (restarts.get(first - 1) <= begin) {
+        for (int consecutiveRestarts = task.getRestart().getInARow(); first > 0; consecutiveRestarts--) {
+            windowStart -= consecutiveRestarts > 0 ? delayMillis(policy, consecutiveRestarts) - StateTime.millis(policy.getDelay()) : 0;
+            if (restarts.get(first - 1) <= windowStart) {
                 break;
             }
             first--;
@@ -173,7 +173,7 @@ final class RestartPolicyRule {
         return StateTime.millis(policy.getWindow()) > 0;
     }
 
-    private static long endOf(Task task) {
+    private static long endMillis(Task task) {
         return task.getStatus().getClockMillis();
     }
 }

@@ -27,30 +27,30 @@ final class ScaleDown {
 
     /** Returns the slots to remove so that {@code keep} slots remain. */
     List<Slot> surplus(List<Slot> slots, int keep) {
-        Map<String, Integer> copies = new HashMap<>();
+        Map<String, Integer> replicasByNode = new HashMap<>();
         List<Ranked> ranked = new ArrayList<>();
         slots.stream()
-                .sorted(Comparator.comparing((Slot slot) -> !running(slot)).thenComparingInt(Slot::number))
-                .forEach(slot -> ranked.add(new Ranked(slot, copyIndex(slot, copies))));
+                .sorted(Comparator.comparing((Slot slot) -> !isRunning(slot)).thenComparingInt(Slot::number))
+                .forEach(slot -> ranked.add(new Ranked(slot, indexOnNode(slot, replicasByNode))));
         return ranked.stream()
-                .sorted(Comparator.comparingInt(Ranked::copyIndex)
-                        .thenComparing(entry -> !running(entry.slot()))
+                .sorted(Comparator.comparingInt(Ranked::indexOnNode)
+                        .thenComparing(entry -> !isRunning(entry.slot()))
                         .thenComparingInt(entry -> entry.slot().number()))
                 .skip(keep)
                 .map(Ranked::slot)
                 .toList();
     }
 
-    private int copyIndex(Slot slot, Map<String, Integer> copies) {
-        List<Task> holding = slot.tasks().stream().filter(task -> EffectiveTaskState.holds(state, task)).toList();
-        return holding.size() == 1 && !EffectiveTaskState.unassigned(holding.getFirst())
-                ? copies.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
+    private int indexOnNode(Slot slot, Map<String, Integer> replicasByNode) {
+        List<Task> holding = slot.tasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).toList();
+        return holding.size() == 1 && !EffectiveTaskState.isUnassigned(holding.getFirst())
+                ? replicasByNode.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
                 : Integer.MAX_VALUE;
     }
 
-    private boolean running(Slot slot) {
-        return slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task));
+    private boolean isRunning(Slot slot) {
+        return slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
     }
 
-    private record Ranked(Slot slot, int copyIndex) {}
+    private record Ranked(Slot slot, int indexOnNode) {}
 }

@@ -37,21 +37,21 @@ final class StartPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         RemovalFence fence = new RemovalFence(state);
-        for (Slot slot : toLookAt(state, changed)) {
+        for (Slot slot : slotsToReconcile(state, changed)) {
             slot.tasks()
                     .stream()
-                    .filter(task -> heldBack(state, task))
+                    .filter(task -> isHeldBack(state, task))
                     .reduce((older, newer) -> newer)
                     .filter(task -> !fence.holdsBack(task))
-                    .ifPresent(task -> letStart(state, slot, task, nowMillis, plan));
+                    .ifPresent(task -> startIfAllowed(state, slot, task, nowMillis, plan));
         }
         return plan.build();
     }
 
     /** Adds all slots of services that an import has just released, because the release changes none of their tasks. */
-    private static Collection<Slot> toLookAt(ClusterState state, Changes changed) {
+    private static Collection<Slot> slotsToReconcile(ClusterState state, Changes changed) {
         List<Service> released = changed.servicesIn(state).stream().filter(ImportPhases::isStarted).toList();
         if (released.isEmpty()) {
             return changed.slotsIn(state);
@@ -63,37 +63,37 @@ final class StartPlanner implements Planner {
         return slots.values();
     }
 
-    private static void letStart(ClusterState state, Slot slot, Task task, long nowMillis, Plan.Draft plan) {
+    private static void startIfAllowed(ClusterState state, Slot slot, Task task, long nowMillis, Plan.Builder plan) {
         if (ImportPhases.isHeld(state, task)) {
             return;
         }
-        List<Task> others = slot.others(task);
-        if (others.stream().anyMatch(other -> EffectiveTaskState.holds(state, other) && !heldBack(state, other))) {
+        List<Task> others = slot.otherTasks(task);
+        if (others.stream().anyMatch(other -> EffectiveTaskState.holdsSlot(state, other) && !isHeldBack(state, other))) {
             return;
         }
-        long pausedUntil = RestartDelay.endMillis(state, task);
-        if (pausedUntil > nowMillis) {
-            plan.wake(TimerKey.task(task.getId()), pausedUntil);
+        long delayEnd = RestartDelay.endMillis(state, task);
+        if (delayEnd > nowMillis) {
+            plan.wakeAt(TimerKey.task(task.getId()), delayEnd);
             return;
         }
-        List<Task> lost = others.stream().filter(other -> EffectiveTaskState.lost(state, other)).toList();
-        if (!lost.isEmpty() && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
+        List<Task> lost = others.stream().filter(other -> EffectiveTaskState.isLost(state, other)).toList();
+        if (!lost.isEmpty() && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
             return;
         }
-        List<Task> stopping = others.stream().filter(other -> !EffectiveTaskState.released(state, other)).toList();
+        List<Task> stopping = others.stream().filter(other -> !EffectiveTaskState.isReleased(state, other)).toList();
         if (stopping.isEmpty()) {
             // Shut down first, so that two tasks never have desired state RUNNING, even if the plan is only partially
             // applied.
             lost.stream()
-                    .filter(TaskStates::wanted)
-                    .forEach(other -> plan.desire(other, TaskState.TASK_STATE_SHUTDOWN));
-            plan.desire(task, TaskState.TASK_STATE_RUNNING);
+                    .filter(TaskStates::isDesired)
+                    .forEach(other -> plan.setDesiredState(other, TaskState.TASK_STATE_SHUTDOWN));
+            plan.setDesiredState(task, TaskState.TASK_STATE_RUNNING);
         } else if (stopping.size() == 1 && stopping.getFirst().getNodeId().equals(task.getNodeId())) {
             plan.startAfterStopOf(task, stopping.getFirst());
         }
     }
 
-    private static boolean heldBack(ClusterState state, Task task) {
-        return EffectiveTaskState.holds(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_READY;
+    private static boolean isHeldBack(ClusterState state, Task task) {
+        return EffectiveTaskState.holdsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_READY;
     }
 }

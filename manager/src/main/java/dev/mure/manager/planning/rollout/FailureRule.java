@@ -18,7 +18,7 @@ import dev.mure.v1.TaskState;
 public final class FailureRule {
 
     /** The number of infrastructure failures that are tolerated per slot. Further ones count like any other failure. */
-    private static final int INFRASTRUCTURE_LIMIT = 3;
+    private static final int MAX_INFRASTRUCTURE_FAILURES = 3;
     private static final long INFRASTRUCTURE_RETRY_MILLIS = 1_000;
 
     private final ClusterState state;
@@ -28,11 +28,11 @@ public final class FailureRule {
     }
 
     /** True if a task that terminated while it was still desired counts as failed. */
-    public boolean isFailure(Task ended) {
-        return switch (ended.getStatus().getState()) {
+    public boolean isFailure(Task task) {
+        return switch (task.getStatus().getState()) {
             case TASK_STATE_ORPHANED -> false;
-            case TASK_STATE_COMPLETE -> !EffectiveTaskState.accomplished(state, ended);
-            default -> ended.getStatus().getState() != TaskState.UNRECOGNIZED;
+            case TASK_STATE_COMPLETE -> !EffectiveTaskState.hasSucceeded(state, task);
+            default -> task.getStatus().getState() != TaskState.UNRECOGNIZED;
         };
     }
 
@@ -43,17 +43,17 @@ public final class FailureRule {
      * @param oldTaskServing true if an old task is still serving; registry failures are then tolerated until the
      *     rollout's progress deadline
      */
-    static boolean excused(Task failed, SlotProgress.Builder slot, boolean serves) {
+    static boolean tolerate(Task failed, SlotProgress.Builder slot, boolean oldTaskServing) {
         if (failed.getStatus().getFailure() != FailureKind.FAILURE_KIND_INFRASTRUCTURE) {
             return false;
         }
-        if (serves && EffectiveTaskState.gaveWayForRegistry(failed)) {
+        if (oldTaskServing && EffectiveTaskState.timedOutOnRegistry(failed)) {
             slot.setInfrastructureFailures(Math.max(1, slot.getInfrastructureFailures()))
                     .setLastInfrastructureTaskId(failed.getId());
             return true;
         }
         if (!slot.getLastInfrastructureTaskId().equals(failed.getId())) {
-            if (slot.getInfrastructureFailures() == INFRASTRUCTURE_LIMIT) {
+            if (slot.getInfrastructureFailures() == MAX_INFRASTRUCTURE_FAILURES) {
                 return false;
             }
             slot.setInfrastructureFailures(slot.getInfrastructureFailures() + 1)

@@ -34,34 +34,34 @@ public final class RevisionPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
+        Plan.Builder plan = new Plan.Builder();
         Map<String, List<Slot>> slots =
                 changed.slotsIn(state).stream().collect(Collectors.groupingBy(slot -> slot.id().serviceId()));
-        for (Service service : changed.concernedServicesIn(state)) {
+        for (Service service : changed.affectedServicesIn(state)) {
             Optional<Revision> current = state.currentRevision(service);
             if (service.getRemoved() || current.isEmpty()) {
                 continue;
             }
-            List<Slot> news = slots.getOrDefault(service.getId(), List.of());
+            List<Slot> changedSlots = slots.getOrDefault(service.getId(), List.of());
             Revision.Builder next = current.get().toBuilder();
             if (current.get().getImageDigest().isEmpty()) {
-                digest(news, current.get()).ifPresent(next::setImageDigest);
+                reportedDigest(changedSlots, current.get()).ifPresent(next::setImageDigest);
             }
             if (current.get().getImageDetails().getVolumesCount() == 0) {
-                volumes(news, current.get()).ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
+                reportedVolumes(changedSlots, current.get()).ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
             }
-            if (!current.get().getStable() && atRest(state, service)) {
-                noteIfStable(state, service, news, next, nowMillis, plan);
+            if (!current.get().getStable() && isIdle(state, service)) {
+                markIfStable(state, service, changedSlots, next, nowMillis, plan);
             }
-            Revision noted = next.build();
-            if (!noted.equals(current.get())) {
-                plan.put(noted);
+            Revision updated = next.build();
+            if (!updated.equals(current.get())) {
+                plan.put(updated);
             }
         }
         return plan.build();
     }
 
-    private static Optional<String> digest(List<Slot> slots, Revision revision) {
+    private static Optional<String> reportedDigest(List<Slot> slots, Revision revision) {
         return slots.stream()
                 .flatMap(slot -> slot.tasks().stream())
                 .filter(task -> task.getRevision() == revision.getNumber())
@@ -74,7 +74,7 @@ public final class RevisionPlanner implements Planner {
      * Returns the image's volumes as a task reported them, for an image that could not be inspected before its first
      * task.
      */
-    private static Optional<List<String>> volumes(List<Slot> slots, Revision revision) {
+    private static Optional<List<String>> reportedVolumes(List<Slot> slots, Revision revision) {
         return slots.stream()
                 .flatMap(slot -> slot.tasks().stream())
                 .filter(task -> task.getRevision() == revision.getNumber())
@@ -83,29 +83,29 @@ public final class RevisionPlanner implements Planner {
                 .findFirst();
     }
 
-    private static boolean atRest(ClusterState state, Service service) {
+    private static boolean isIdle(ClusterState state, Service service) {
         Optional<Rollout> rollout = state.rollout(service.getId());
-        return rollout.filter(known -> known.getToRevision() != service.getRevision()
-                || RolloutStates.underWay(known) || RolloutStates.paused(known)).isEmpty();
+        return rollout.filter(existing -> existing.getToRevision() != service.getRevision()
+                || RolloutStates.isInProgress(existing) || RolloutStates.isPaused(existing)).isEmpty();
     }
 
-    private static void noteIfStable(ClusterState state, Service service, List<Slot> news, Revision.Builder revision,
-            long nowMillis, Plan.Draft plan) {
+    private static void markIfStable(ClusterState state, Service service, List<Slot> changedSlots, Revision.Builder revision,
+            long nowMillis, Plan.Builder plan) {
         CurrentSpec current = new CurrentSpec(state, service);
         // Fast path: usually one of the changed slots is not running yet, and there may be thousands of others.
-        if (lastStart(state, current, news.stream().filter(Slot::exists).toList()).isEmpty()) {
+        if (lastStart(state, current, changedSlots.stream().filter(Slot::exists).toList()).isEmpty()) {
             return;
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
-        long wanted = service.hasReplicated() ? service.getReplicated().getReplicas() : slots.size();
+        long desiredSlots = service.hasReplicated() ? service.getReplicated().getReplicas() : slots.size();
         OptionalLong lastStart = lastStart(state, current, slots);
-        if (slots.isEmpty() || slots.size() != wanted || lastStart.isEmpty()) {
+        if (slots.isEmpty() || slots.size() != desiredSlots || lastStart.isEmpty()) {
             return;
         }
         long stableAt =
                 lastStart.getAsLong() + UpdatePolicy.of(service, service.getUpdate(), slots.size()).monitorMillis();
         if (nowMillis < stableAt) {
-            plan.wake(TimerKey.service(service.getId()), stableAt);
+            plan.wakeAt(TimerKey.service(service.getId()), stableAt);
             boolean anyStable = state.revisionsOf(service.getId()).stream().anyMatch(Revision::getStable);
             if (!anyStable && !revision.hasStableAt()) {
                 revision.setStableAt(StateTime.wallTime(state, nowMillis));
@@ -122,23 +122,23 @@ public final class RevisionPlanner implements Planner {
     private static OptionalLong lastStart(ClusterState state, CurrentSpec current, List<Slot> slots) {
         long last = 0;
         for (Slot slot : slots) {
-            Optional<Task> runs = slot.tasks()
+            Optional<Task> currentTask = slot.tasks()
                     .stream()
-                    .filter(task -> EffectiveTaskState.holds(state, task) && TaskStates.running(task))
-                    .filter(current::clean)
+                    .filter(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task))
+                    .filter(current::isUpToDate)
                     .findFirst()
-                    .or(() -> accomplished(state, current, slot));
-            if (runs.isEmpty()) {
+                    .or(() -> completedTask(state, current, slot));
+            if (currentTask.isEmpty()) {
                 return OptionalLong.empty();
             }
-            last = Math.max(last, runs.get().getStatus().getRunningClockMillis());
+            last = Math.max(last, currentTask.get().getStatus().getRunningClockMillis());
         }
         return OptionalLong.of(last);
     }
 
-    private static Optional<Task> accomplished(ClusterState state, CurrentSpec current, Slot slot) {
-        return slot.wanted().isEmpty()
-                ? slot.last().filter(task -> EffectiveTaskState.accomplished(state, task) && current.clean(task))
+    private static Optional<Task> completedTask(ClusterState state, CurrentSpec current, Slot slot) {
+        return slot.desiredTasks().isEmpty()
+                ? slot.lastDesired().filter(task -> EffectiveTaskState.hasSucceeded(state, task) && current.isUpToDate(task))
                 : Optional.empty();
     }
 }

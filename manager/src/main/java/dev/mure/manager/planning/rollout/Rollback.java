@@ -32,15 +32,15 @@ public final class Rollback {
         List<Revision> others = state.revisionsOf(service.getId())
                 .stream()
                 .filter(revision -> revision.getNumber() != service.getRevision())
-                .filter(revision -> current.filter(one -> CurrentSpec.equal(one, revision)).isEmpty())
-                .filter(revision -> FileReference.missing(state, revision.getTask()).isEmpty()
-                        && TaskNetworks.missing(state, revision.getTask()).isEmpty())
+                .filter(revision -> current.filter(currentRevision -> CurrentSpec.equal(currentRevision, revision)).isEmpty())
+                .filter(revision -> FileReference.firstMissing(state, revision.getTask()).isEmpty()
+                        && TaskNetworks.firstMissing(state, revision.getTask()).isEmpty())
                 .toList();
         return newest(others, Revision::getStable).or(() -> newest(others, Revision::hasStableAt));
     }
 
-    private static Optional<Revision> newest(List<Revision> revisions, Predicate<Revision> which) {
-        return revisions.stream().filter(which).reduce((older, newer) -> newer);
+    private static Optional<Revision> newest(List<Revision> revisions, Predicate<Revision> filter) {
+        return revisions.stream().filter(filter).reduce((older, newer) -> newer);
     }
 
     /**
@@ -52,12 +52,12 @@ public final class Rollback {
      */
     public static List<Mutation> to(ClusterState state, Service service, Revision target, String message,
             long nowMillis) {
-        Service back = service.toBuilder().setRevision(target.getNumber()).build();
+        Service rolledBack = service.toBuilder().setRevision(target.getNumber()).build();
         Rollout rollout =
-                RolloutStart.backTo(state, service, back, state.rollout(service.getId()), message, nowMillis);
+                RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message, nowMillis);
         return List.of(
                 Mutation.newBuilder().setPutRollout(rollout).build(),
-                Mutation.newBuilder().setPutService(back).build());
+                Mutation.newBuilder().setPutService(rolledBack).build());
     }
 
     /**
@@ -65,9 +65,9 @@ public final class Rollback {
      * such rollback.
      */
     static Optional<Service> unfinished(Service service, Optional<Rollout> rollout) {
-        return rollout.filter(known -> known.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
-                .filter(known -> known.getFromRevision() == service.getRevision()
-                        && known.getToRevision() != service.getRevision())
-                .map(known -> service.toBuilder().setRevision(known.getToRevision()).build());
+        return rollout.filter(existing -> existing.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
+                .filter(existing -> existing.getFromRevision() == service.getRevision()
+                        && existing.getToRevision() != service.getRevision())
+                .map(existing -> service.toBuilder().setRevision(existing.getToRevision()).build());
     }
 }

@@ -35,22 +35,22 @@ public final class RolloutControl {
         }
 
         /** The operation is not possible in the current state. The reason is one line for the user. */
-        record Refused(String reason) implements Outcome {}
+        record Rejected(String reason) implements Outcome {}
     }
 
     private RolloutControl() {}
 
     /** Pauses the rollout. No further slot starts; slots whose old task was already asked to stop are finished. */
     public static Outcome pause(ClusterState state, Service service, long nowMillis) {
-        Optional<Rollout> known = state.rollout(service.getId());
-        if (known.filter(RolloutStates::paused).isPresent()) {
-            return changed(known.get(), rollout -> {
+        Optional<Rollout> existing = state.rollout(service.getId());
+        if (existing.filter(RolloutStates::isPaused).isPresent()) {
+            return changed(existing.get(), rollout -> {
                 // From now on only the user resumes the rollout, not the end of a stage's monitoring period.
                 return rollout.setPauseCause(PauseCause.PAUSE_CAUSE_REQUEST);
             });
         }
-        return underWay(service, known, "paused").<Outcome>map(Outcome.Refused::new)
-                .orElseGet(() -> changed(known.get(),
+        return rejectUnlessInProgress(service, existing, "paused").<Outcome>map(Outcome.Rejected::new)
+                .orElseGet(() -> changed(existing.get(),
                         rollout -> {
                             RolloutTransitions.pause(rollout, PauseCause.PAUSE_CAUSE_REQUEST, "by request",
                                     StateTime.wallTime(state, nowMillis));
@@ -63,62 +63,62 @@ public final class RolloutControl {
      * immediately.
      */
     public static Outcome resume(ClusterState state, Service service, long nowMillis) {
-        return goOn(state, service, nowMillis, rollout -> rollout, "resumed");
+        return resumePaused(state, service, nowMillis, rollout -> rollout, "resumed");
     }
 
     /** Starts the given number of further slots, then pauses. Also allowed while the rollout is in progress. */
     public static Outcome step(ClusterState state, Service service, int slots, long nowMillis) {
         UnaryOperator<Rollout.Builder> steps =
-                rollout -> rollout.setStepUntilSlots(new RolloutDraft(rollout.buildPartial()).begun() + slots);
-        return state.rollout(service.getId()).filter(RolloutStates::underWay).isPresent()
+                rollout -> rollout.setStepUntilSlots(new RolloutDraft(rollout.buildPartial()).started() + slots);
+        return state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
                 ? changed(state.rollout(service.getId()).get(), steps)
-                : goOn(state, service, nowMillis, steps, "stepped");
+                : resumePaused(state, service, nowMillis, steps, "stepped");
     }
 
     /** Resumes the rollout and skips all remaining stages. */
     public static Outcome promote(ClusterState state, Service service, long nowMillis) {
         UnaryOperator<Rollout.Builder> promoted =
                 rollout -> rollout.setPromoted(true).clearCanaryUntilClockMillis().clearStepUntilSlots();
-        return state.rollout(service.getId()).filter(RolloutStates::underWay).isPresent()
+        return state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
                 ? changed(state.rollout(service.getId()).get(), promoted)
-                : goOn(state, service, nowMillis, promoted, "promoted");
+                : resumePaused(state, service, nowMillis, promoted, "promoted");
     }
 
     /** Rolls back to the newest stable revision. */
     public static Outcome abort(ClusterState state, Service service, long nowMillis) {
-        Optional<Rollout> known = state.rollout(service.getId());
-        if (known.filter(RolloutStates::rollback).isPresent()) {
-            return new Outcome.Refused("service " + service.getName() + " is on its way back already, to revision "
-                    + known.get().getToRevision() + ": pause it, or update the service");
+        Optional<Rollout> existing = state.rollout(service.getId());
+        if (existing.filter(RolloutStates::isRollback).isPresent()) {
+            return new Outcome.Rejected("service " + service.getName() + " is on its way back already, to revision "
+                    + existing.get().getToRevision() + ": pause it, or update the service");
         }
-        if (known.filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout)).isEmpty()) {
-            return new Outcome.Refused("service " + service.getName()
+        if (existing.filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)).isEmpty()) {
+            return new Outcome.Rejected("service " + service.getName()
                     + " has no update in progress: to go back from a finished one use `service rollback`");
         }
         Optional<Revision> target = Rollback.target(state, service);
         return target.<Outcome>map(stable -> new Outcome.Changed(Rollback.to(state, service, stable,
                 "update aborted by request, rolling back to revision " + stable.getNumber(), nowMillis)))
-                .orElseGet(() -> new Outcome.Refused("service " + service.getName()
+                .orElseGet(() -> new Outcome.Rejected("service " + service.getName()
                         + " has no stable revision to go back to: pause it, or update it to an image that works"));
     }
 
     /** Changes the policy of the active rollout. The caller must have validated the values. */
     public static Outcome set(ClusterState state, Service service, SetRollout changes) {
-        Optional<Rollout> known = state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout));
-        return known.<Outcome>map(rollout -> changed(rollout,
-                next -> goBy(changed(rollout.getPolicy(), changes), service, next)))
-                .orElseGet(() -> new Outcome.Refused("service " + service.getName()
+        Optional<Rollout> existing = state.rollout(service.getId())
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout));
+        return existing.<Outcome>map(rollout -> changed(rollout,
+                next -> applyPolicy(changed(rollout.getPolicy(), changes), service, next)))
+                .orElseGet(() -> new Outcome.Rejected("service " + service.getName()
                         + " has no rollout in progress: change its policy with `service update`"));
     }
 
     /** Sets the policy, and adjusts a running monitoring period to the new duration. */
-    private static Rollout.Builder goBy(UpdateConfig policy, Service service, Rollout.Builder rollout) {
+    private static Rollout.Builder applyPolicy(UpdateConfig policy, Service service, Rollout.Builder rollout) {
         if (rollout.getWatchUntilClockMillis() > 0) {
             int slots = rollout.getSlotsTotal();
-            long begun = rollout.getWatchUntilClockMillis()
-                    - UpdatePolicy.of(service, rollout.getPolicy(), slots).watchMillis();
-            rollout.setWatchUntilClockMillis(begun + UpdatePolicy.of(service, policy, slots).watchMillis());
+            long monitorStart = rollout.getWatchUntilClockMillis()
+                    - UpdatePolicy.of(service, rollout.getPolicy(), slots).finalMonitorMillis();
+            rollout.setWatchUntilClockMillis(monitorStart + UpdatePolicy.of(service, policy, slots).finalMonitorMillis());
         }
         return rollout.setPolicy(policy);
     }
@@ -152,40 +152,40 @@ public final class RolloutControl {
         return next.build();
     }
 
-    private static Outcome goOn(ClusterState state, Service service, long nowMillis,
-            UnaryOperator<Rollout.Builder> further, String verb) {
-        Optional<Rollout> known = state.rollout(service.getId());
-        if (known.filter(RolloutStates::paused).isEmpty()) {
-            return new Outcome.Refused("service " + service.getName() + " has no paused rollout that could be " + verb
-                    + known.map(rollout -> ": it says \"" + rollout.getMessage() + "\"").orElse(""));
+    private static Outcome resumePaused(ClusterState state, Service service, long nowMillis,
+            UnaryOperator<Rollout.Builder> adjust, String verb) {
+        Optional<Rollout> existing = state.rollout(service.getId());
+        if (existing.filter(RolloutStates::isPaused).isEmpty()) {
+            return new Outcome.Rejected("service " + service.getName() + " has no paused rollout that could be " + verb
+                    + existing.map(rollout -> ": it says \"" + rollout.getMessage() + "\"").orElse(""));
         }
-        Rollout paused = known.get();
+        Rollout paused = existing.get();
         boolean failed = paused.getSlotsList().stream().anyMatch(slot -> !slot.getFailedTaskId().isEmpty());
-        boolean forgive = failed || switch (paused.getPauseCause()) {
+        boolean resetFailures = failed || switch (paused.getPauseCause()) {
             case PAUSE_CAUSE_FAILURE, PAUSE_CAUSE_NO_PROGRESS -> true;
             default -> false;
         };
-        List<SlotTransition> moves = SlotTransition.allOf(state, service);
+        List<SlotTransition> transitions = SlotTransition.allOf(state, service);
         RolloutDraft progress = new RolloutDraft(paused);
-        Rollout goingOn = forgive
-                ? RolloutStart.forgiven(state, service, paused, nowMillis)
-                : RolloutStart.goingOn(paused, UpdatePolicy.of(service, paused.getPolicy(), moves.size()), nowMillis);
-        Rollout.Builder next = goingOn.toBuilder();
-        Stages.pass(next, progress.begun());
+        Rollout resumed = resetFailures
+                ? RolloutStart.resumeAndReset(state, service, paused, nowMillis)
+                : RolloutStart.resume(paused, UpdatePolicy.of(service, paused.getPolicy(), transitions.size()), nowMillis);
+        Rollout.Builder next = resumed.toBuilder();
+        Stages.pass(next, progress.started());
         List<Mutation> mutations = new ArrayList<>();
-        mutations.add(Mutation.newBuilder().setPutRollout(further.apply(next)).build());
-        if (forgive) {
-            moves.stream()
-                    .filter(move -> progress.begun(move.number()) && move.waitsForRestart())
-                    .flatMap(move -> move.successor().stream())
-                    .map(RolloutControl::removed)
+        mutations.add(Mutation.newBuilder().setPutRollout(adjust.apply(next)).build());
+        if (resetFailures) {
+            transitions.stream()
+                    .filter(transition -> progress.started(transition.number()) && transition.waitsForRestart())
+                    .flatMap(transition -> transition.successor().stream())
+                    .map(RolloutControl::removeTask)
                     .forEach(mutations::add);
         }
         return new Outcome.Changed(mutations);
     }
 
     /** Removes a task that waits for its restart, because the task was prepared before the user fixed the failure. */
-    private static Mutation removed(Task task) {
+    private static Mutation removeTask(Task task) {
         return Mutation.newBuilder()
                 .setSetDesiredState(SetDesiredState.newBuilder()
                         .setTaskId(task.getId())
@@ -193,8 +193,8 @@ public final class RolloutControl {
                 .build();
     }
 
-    private static Optional<String> underWay(Service service, Optional<Rollout> known, String verb) {
-        return known.filter(RolloutStates::underWay).isPresent()
+    private static Optional<String> rejectUnlessInProgress(Service service, Optional<Rollout> existing, String verb) {
+        return existing.filter(RolloutStates::isInProgress).isPresent()
                 ? Optional.empty()
                 : Optional.of("service " + service.getName() + " has no rollout in progress that could be " + verb);
     }

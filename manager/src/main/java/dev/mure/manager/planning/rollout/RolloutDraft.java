@@ -13,9 +13,9 @@ final class RolloutDraft {
     private final Rollout.Builder rollout;
     private final TreeMap<Integer, SlotProgress.Builder> slots = new TreeMap<>();
 
-    RolloutDraft(Rollout known) {
-        rollout = known.toBuilder();
-        known.getSlotsList().forEach(slot -> slots.put(slot.getSlot(), slot.toBuilder()));
+    RolloutDraft(Rollout existing) {
+        rollout = existing.toBuilder();
+        existing.getSlotsList().forEach(slot -> slots.put(slot.getSlot(), slot.toBuilder()));
     }
 
     Rollout.Builder rollout() {
@@ -23,24 +23,24 @@ final class RolloutDraft {
     }
 
     /** Returns the progress of a slot that was started, or whose new task failed while being prepared ahead. */
-    Optional<SlotProgress.Builder> of(int slot) {
+    Optional<SlotProgress.Builder> find(int slot) {
         return Optional.ofNullable(slots.get(slot));
     }
 
     /** True if the slot has been given a lane. */
-    boolean begun(int slot) {
-        SlotProgress.Builder known = slots.get(slot);
-        return known != null && known.getStartedClockMillis() > 0;
+    boolean started(int slot) {
+        SlotProgress.Builder existing = slots.get(slot);
+        return existing != null && existing.getStartedClockMillis() > 0;
     }
 
     /** True if the slot has a lane and has not settled. */
-    boolean inWork(int slot) {
-        return begun(slot) && of(slot).filter(known -> known.getSettledClockMillis() == 0).isPresent();
+    boolean isInProgress(int slot) {
+        return started(slot) && find(slot).filter(existing -> existing.getSettledClockMillis() == 0).isPresent();
     }
 
     /** Returns the number of slots that have been given a lane so far. */
-    int begun() {
-        return (int) slots.keySet().stream().filter(this::begun).count();
+    int started() {
+        return (int) slots.keySet().stream().filter(this::started).count();
     }
 
     /**
@@ -48,11 +48,11 @@ final class RolloutDraft {
      * accepts no tasks, the registry is unavailable, or a removed service still uses their data. Restarts the deadlines
      * of slots that can be updated again.
      */
-    void suspend(Set<Integer> movable, long deadlineMillis) {
+    void suspendDeadlines(Set<Integer> updatable, long deadlineMillis) {
         for (SlotProgress.Builder slot : slots.values()) {
-            if (inWork(slot.getSlot()) && !movable.contains(slot.getSlot())) {
+            if (isInProgress(slot.getSlot()) && !updatable.contains(slot.getSlot())) {
                 slot.clearDeadlineClockMillis();
-            } else if (inWork(slot.getSlot()) && slot.getDeadlineClockMillis() == 0) {
+            } else if (isInProgress(slot.getSlot()) && slot.getDeadlineClockMillis() == 0) {
                 slot.setDeadlineClockMillis(deadlineMillis);
             }
         }
@@ -62,22 +62,22 @@ final class RolloutDraft {
      * Drops the progress of removed slots, because their numbers may be reused by slots that were never started.
      * Failures that were counted stay counted.
      */
-    void retain(Set<Integer> existing, long nowMillis) {
-        slots.values().removeIf(slot -> !existing.contains(slot.getSlot()) && slot.getFailedTaskId().isEmpty());
+    void retain(Set<Integer> existingSlots, long nowMillis) {
+        slots.values().removeIf(slot -> !existingSlots.contains(slot.getSlot()) && slot.getFailedTaskId().isEmpty());
         slots.values()
                 .stream()
-                .filter(slot -> !existing.contains(slot.getSlot()) && slot.getSettledClockMillis() == 0)
+                .filter(slot -> !existingSlots.contains(slot.getSlot()) && slot.getSettledClockMillis() == 0)
                 .forEach(slot -> slot.setSettledClockMillis(Math.max(1, nowMillis)).clearRetryClockMillis());
     }
 
     /** Returns the slot's progress, creating an entry without a lane if there is none. */
-    SlotProgress.Builder ahead(int slot) {
+    SlotProgress.Builder getOrCreate(int slot) {
         return slots.computeIfAbsent(slot, number -> SlotProgress.newBuilder().setSlot(number));
     }
 
     /** Gives the slot a lane, for the first time or again. The slot's earlier failures stay recorded. */
-    SlotProgress.Builder begin(int slot, long nowMillis, long deadlineMillis) {
-        return ahead(slot).setStartedClockMillis(Math.max(1, nowMillis))
+    SlotProgress.Builder start(int slot, long nowMillis, long deadlineMillis) {
+        return getOrCreate(slot).setStartedClockMillis(Math.max(1, nowMillis))
                 .setDeadlineClockMillis(deadlineMillis)
                 .clearSettledClockMillis()
                 .clearGood()
@@ -85,10 +85,10 @@ final class RolloutDraft {
     }
 
     /** Releases the slot's lane, which it has not used. */
-    void giveBack(int slot) {
-        slots.computeIfPresent(slot, (number, known) -> known.getFailedTaskId().isEmpty()
+    void releaseLane(int slot) {
+        slots.computeIfPresent(slot, (number, existing) -> existing.getFailedTaskId().isEmpty()
                 ? null
-                : known.clearStartedClockMillis().clearDeadlineClockMillis().clearOrder().clearOrderReason());
+                : existing.clearStartedClockMillis().clearDeadlineClockMillis().clearOrder().clearOrderReason());
     }
 
     /**
@@ -97,14 +97,14 @@ final class RolloutDraft {
      */
     void settle(SlotProgress.Builder slot, long atMillis, UpdatePolicy policy) {
         slot.setSettledClockMillis(Math.max(1, atMillis));
-        rollout.setWatchUntilClockMillis(Math.max(rollout.getWatchUntilClockMillis(), atMillis + policy.watchMillis()));
+        rollout.setWatchUntilClockMillis(Math.max(rollout.getWatchUntilClockMillis(), atMillis + policy.finalMonitorMillis()));
     }
 
     /**
      * Records progress by restarting the progress deadline, which excludes the policy's delay and the time for draining
      * connections. A no-op while the rollout is paused, because no deadline runs then.
      */
-    void gotOn(long atMillis, UpdatePolicy policy) {
+    void recordProgress(long atMillis, UpdatePolicy policy) {
         if (rollout.getProgressDeadlineClockMillis() == 0) {
             return;
         }
@@ -117,7 +117,7 @@ final class RolloutDraft {
         return slots.values().stream().mapToLong(SlotProgress.Builder::getSettledClockMillis).max().orElse(0);
     }
 
-    int failures() {
+    int failureCount() {
         return (int) slots.values().stream().filter(slot -> !slot.getFailedTaskId().isEmpty()).count();
     }
 

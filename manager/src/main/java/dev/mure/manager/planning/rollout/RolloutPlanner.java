@@ -32,10 +32,10 @@ public final class RolloutPlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
-        for (Service service : servicesToLookAt(state, changed)) {
+        Plan.Builder plan = new Plan.Builder();
+        for (Service service : servicesToReconcile(state, changed)) {
             if (!service.getRemoved() && !service.hasJob()
-                    && (changed.services().contains(service.getId()) || concerns(state, service))) {
+                    && (changed.services().contains(service.getId()) || needsReconcile(state, service))) {
                 plan(state, service, nowMillis, plan);
             }
         }
@@ -46,11 +46,11 @@ public final class RolloutPlanner implements Planner {
      * A node change also affects all global services, because a pinned task may wait for the node without being
      * assigned to it, and all services with constraints, which the node may no longer meet.
      */
-    private static List<Service> servicesToLookAt(ClusterState state, Changes changed) {
-        List<Service> concerned = changed.concernedServicesIn(state);
+    private static List<Service> servicesToReconcile(ClusterState state, Changes changed) {
+        List<Service> affected = changed.affectedServicesIn(state);
         return changed.nodes().isEmpty()
-                ? concerned
-                : Stream.concat(concerned.stream(),
+                ? affected
+                : Stream.concat(affected.stream(),
                         state.services().stream().filter(service -> dependsOnNodes(state, service)))
                         .distinct()
                         .toList();
@@ -62,9 +62,9 @@ public final class RolloutPlanner implements Planner {
      * global service that was down during an update still needs that update, and a task that a placement-only update
      * left in place needs it once its node no longer meets the constraints.
      */
-    private static boolean concerns(ClusterState state, Service service) {
+    private static boolean needsReconcile(ClusterState state, Service service) {
         return dependsOnNodes(state, service) || state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout))
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
                 .isPresent();
     }
 
@@ -74,30 +74,30 @@ public final class RolloutPlanner implements Planner {
                 .isPresent();
     }
 
-    private void plan(ClusterState state, Service service, long nowMillis, Plan.Draft plan) {
-        Optional<Rollout> known = state.rollout(service.getId());
-        Optional<Service> back = Rollback.unfinished(service, known);
-        if (back.isPresent()) {
-            plan.put(back.get());
+    private void plan(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
+        Optional<Rollout> existing = state.rollout(service.getId());
+        Optional<Service> rolledBack = Rollback.unfinished(service, existing);
+        if (rolledBack.isPresent()) {
+            plan.put(rolledBack.get());
             return;
         }
         List<Slot> slots = Slot.existingOf(state, service.getId());
-        List<SlotTransition> moves = SlotTransition.allOf(state, service, slots);
-        for (SlotTransition move : moves) {
-            move.superfluous().forEach(plan::takeBack);
+        List<SlotTransition> transitions = SlotTransition.allOf(state, service, slots);
+        for (SlotTransition transition : transitions) {
+            transition.superfluous().forEach(plan::cancel);
         }
-        Optional<Rollout> current = current(state, service, moves, known, nowMillis);
+        Optional<Rollout> current = currentRollout(state, service, transitions, existing, nowMillis);
         if (current.isPresent()) {
-            Plan.Draft tasks = new Plan.Draft();
-            Rollout next = new RolloutRound(state, service, current.get().getPolicy(), slots, moves, ids, nowMillis)
-                    .next(current.get(), tasks);
-            if (!known.equals(Optional.of(next))) {
+            Plan.Builder taskPlan = new Plan.Builder();
+            Rollout next = new RolloutRound(state, service, current.get().getPolicy(), slots, transitions, ids, nowMillis)
+                    .advance(current.get(), taskPlan);
+            if (!existing.equals(Optional.of(next))) {
                 // Store the rollout first, so that no slot is modified before it is recorded as started, even if the
                 // plan is only partially applied.
                 plan.put(next);
             }
-            plan.add(tasks);
-        } else if (known.isPresent()) {
+            plan.add(taskPlan);
+        } else if (existing.isPresent()) {
             plan.removeRollout(service.getId());
         }
     }
@@ -107,12 +107,12 @@ public final class RolloutPlanner implements Planner {
      * if the existing rollout targets another revision and no slot needs updating, as when an update is reverted before
      * it started.
      */
-    private static Optional<Rollout> current(ClusterState state, Service service, List<SlotTransition> moves,
-            Optional<Rollout> known,
+    private static Optional<Rollout> currentRollout(ClusterState state, Service service, List<SlotTransition> transitions,
+            Optional<Rollout> existing,
             long nowMillis) {
-        return known.filter(rollout -> rollout.getToRevision() == service.getRevision())
-                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout)
-                        || moves.stream().noneMatch(SlotTransition::dirty))
-                .or(() -> RolloutStart.begun(state, service, moves, known, nowMillis));
+        return existing.filter(rollout -> rollout.getToRevision() == service.getRevision())
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)
+                        || transitions.stream().noneMatch(SlotTransition::isDirty))
+                .or(() -> RolloutStart.forUpdate(state, service, transitions, existing, nowMillis));
     }
 }

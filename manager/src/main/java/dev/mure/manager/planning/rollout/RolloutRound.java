@@ -38,7 +38,7 @@ final class RolloutRound {
 
     private final ClusterState state;
     private final Service service;
-    private final List<SlotTransition> moves;
+    private final List<SlotTransition> transitions;
     private final List<Slot> slots;
     private final UpdatePolicy policy;
     private final SlotOrder order;
@@ -46,11 +46,11 @@ final class RolloutRound {
     private final IdSource ids;
     private final long nowMillis;
 
-    RolloutRound(ClusterState state, Service service, UpdateConfig config, List<Slot> slots, List<SlotTransition> moves,
+    RolloutRound(ClusterState state, Service service, UpdateConfig config, List<Slot> slots, List<SlotTransition> transitions,
             IdSource ids, long nowMillis) {
         this.state = state;
         this.service = service;
-        this.moves = moves;
+        this.transitions = transitions;
         this.slots = slots;
         this.policy = UpdatePolicy.of(service, config, slots.size());
         this.order = new SlotOrder(state, service, config.getOrder());
@@ -60,48 +60,48 @@ final class RolloutRound {
     }
 
     /** Returns the rollout after this step, and adds the task mutations to the plan. */
-    Rollout next(Rollout known, Plan.Draft plan) {
-        if (!RolloutStates.underWay(known) && !RolloutStates.paused(known)) {
-            return known;
+    Rollout advance(Rollout existing, Plan.Builder plan) {
+        if (!RolloutStates.isInProgress(existing) && !RolloutStates.isPaused(existing)) {
+            return existing;
         }
-        RolloutDraft progress = new RolloutDraft(known);
+        RolloutDraft progress = new RolloutDraft(existing);
         progress.retain(slots.stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
-        progress.suspend(
-                moves.stream().filter(move -> !move.waitsForRegistry() && waitsForData(move).isEmpty())
+        progress.suspendDeadlines(
+                transitions.stream().filter(transition -> !transition.waitsForRegistry() && dataWaitReason(transition).isEmpty())
                         .map(SlotTransition::number)
                         .collect(Collectors.toSet()),
                 nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
-        takeOver(progress);
-        Optional<Task> blamed = new SlotOutcomes(state, service, policy, nowMillis).note(moves, progress, plan);
-        if (blamed.isPresent() && failuresMatter(progress)
-                && policy.tooMany(progress.failures(), progress.rollout().getSlotsTotal())) {
-            String why = RolloutTransitions.dueToFailureOf(blamed.get().getId());
-            Optional<Rollout> rollback = giveUp(PauseCause.PAUSE_CAUSE_FAILURE, why, progress);
+        adoptOverlappingSlots(progress);
+        Optional<Task> failedTask = new SlotOutcomes(state, service, policy, nowMillis).record(transitions, progress, plan);
+        if (failedTask.isPresent() && actsOnFailures(progress)
+                && policy.exceedsFailureRatio(progress.failureCount(), progress.rollout().getSlotsTotal())) {
+            String reason = RolloutTransitions.dueToFailureOf(failedTask.get().getId());
+            Optional<Rollout> rollback = rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE, reason, progress);
             if (rollback.isPresent()) {
                 return rollback.get();
             }
         }
-        if (underWay(progress) && outOfTime(progress, plan)) {
-            String why = RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), whatIsMissing(progress));
-            Optional<Rollout> rollback = giveUp(PauseCause.PAUSE_CAUSE_NO_PROGRESS, why, progress);
+        if (isInProgress(progress) && progressDeadlineExceeded(progress, plan)) {
+            String reason = RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), describeBlocker(progress));
+            Optional<Rollout> rollback = rollBackOrPause(PauseCause.PAUSE_CAUSE_NO_PROGRESS, reason, progress);
             if (rollback.isPresent()) {
                 return rollback.get();
             }
         }
-        moveOn(progress, plan);
-        SlotTransition.waitingOf(state, service, slots).forEach(move -> takeBackUnbegun(move, progress, plan));
-        if (underWay(progress)) {
-            new Stages(policy, nowMillis).pauseOrPass(state, moves, progress).ifPresent(at -> wake(at, plan));
+        advanceStartedSlots(progress, plan);
+        SlotTransition.waitingForNode(state, service, slots).forEach(transition -> cancelIfNotStarted(transition, progress, plan));
+        if (isInProgress(progress)) {
+            new Stages(policy, nowMillis).pauseOrPass(state, transitions, progress).ifPresent(at -> wakeAt(at, plan));
         }
-        if (underWay(progress)) {
-            handOut(progress, plan);
-            moves.stream()
-                    .filter(move -> move.serving().isEmpty())
-                    .forEach(move -> takeBackUnbegun(move, progress, plan));
+        if (isInProgress(progress)) {
+            assignLanes(progress, plan);
+            transitions.stream()
+                    .filter(transition -> transition.serving().isEmpty())
+                    .forEach(transition -> cancelIfNotStarted(transition, progress, plan));
             prepareAhead(progress, plan);
             completeIfDone(progress, plan);
         } else {
-            takeBack(progress, plan);
+            cancelPreparedTasks(progress, plan);
         }
         return progress.build();
     }
@@ -111,15 +111,15 @@ final class RolloutRound {
      * node was lost. Such a slot counts as in progress even out of order, and is finished first, even while this
      * rollout is paused.
      */
-    private void takeOver(RolloutDraft progress) {
-        moves.stream()
-                .filter(move -> move.runsBeside() && !progress.begun(move.number()))
-                .forEach(move -> progress.begin(move.number(), nowMillis, deadline(move))
+    private void adoptOverlappingSlots(RolloutDraft progress) {
+        transitions.stream()
+                .filter(transition -> transition.runsAlongside() && !progress.started(transition.number()))
+                .forEach(transition -> progress.start(transition.number(), nowMillis, deadline(transition))
                         .setOrder(UpdateConfig.Order.START_FIRST));
     }
 
-    private static boolean underWay(RolloutDraft progress) {
-        return RolloutStates.underWay(progress.rollout().buildPartial());
+    private static boolean isInProgress(RolloutDraft progress) {
+        return RolloutStates.isInProgress(progress.rollout().buildPartial());
     }
 
     // ---- failure handling
@@ -128,8 +128,8 @@ final class RolloutRound {
      * True if failures trigger the failure action. They do not while the rollout is paused by a user or already paused
      * by a failure, but they do during a canary or stage pause, when the rollout is still monitored.
      */
-    private boolean failuresMatter(RolloutDraft progress) {
-        return policy.failureAction() != FailureAction.CONTINUE && (underWay(progress)
+    private boolean actsOnFailures(RolloutDraft progress) {
+        return policy.failureAction() != FailureAction.CONTINUE && (isInProgress(progress)
                 || switch (progress.rollout().getPauseCause()) {
                     case PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE -> true;
                     default -> false;
@@ -140,48 +140,48 @@ final class RolloutRound {
      * Returns the rollback if the policy requires one and a target revision exists. Otherwise pauses the rollout and
      * returns empty.
      */
-    private Optional<Rollout> giveUp(PauseCause cause, String why, RolloutDraft progress) {
+    private Optional<Rollout> rollBackOrPause(PauseCause cause, String reason, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
-        boolean back = policy.failureAction() == FailureAction.ROLLBACK
-                && !RolloutStates.rollback(rollout.buildPartial());
-        Optional<Revision> target = back ? Rollback.target(state, service) : Optional.empty();
+        boolean shouldRollBack = policy.failureAction() == FailureAction.ROLLBACK
+                && !RolloutStates.isRollback(rollout.buildPartial());
+        Optional<Revision> target = shouldRollBack ? Rollback.target(state, service) : Optional.empty();
         if (target.isEmpty()) {
-            RolloutTransitions.pause(rollout, cause, back ? why + "; there is no stable revision to go back to" : why,
+            RolloutTransitions.pause(rollout, cause, shouldRollBack ? reason + "; there is no stable revision to go back to" : reason,
                     StateTime.wallTime(state, nowMillis));
             return Optional.empty();
         }
-        Service then = service.toBuilder().setRevision(target.get().getNumber()).build();
-        return Optional.of(RolloutStart.backTo(state, service, then, Optional.of(progress.build()),
-                "update rolled back " + why, nowMillis)
+        Service rolledBack = service.toBuilder().setRevision(target.get().getNumber()).build();
+        return Optional.of(RolloutStart.forRollback(state, service, rolledBack, Optional.of(progress.build()),
+                "update rolled back " + reason, nowMillis)
                 .toBuilder()
                 .setStartedAt(rollout.getStartedAt())
                 .setFailure(rollout.getFailure())
                 .build());
     }
 
-    private boolean outOfTime(RolloutDraft progress, Plan.Draft plan) {
+    private boolean progressDeadlineExceeded(RolloutDraft progress, Plan.Builder plan) {
         long deadline = progress.rollout().getProgressDeadlineClockMillis();
-        if (moved(progress) || deadline == 0 || progress.rollout().getCanaryUntilClockMillis() > 0) {
+        if (allSlotsUpdated(progress) || deadline == 0 || progress.rollout().getCanaryUntilClockMillis() > 0) {
             return false;
         }
-        wake(deadline, plan);
+        wakeAt(deadline, plan);
         return nowMillis >= deadline;
     }
 
     /** Describes what the first in-progress or failed slot is waiting for, using its task's status message. */
-    private String whatIsMissing(RolloutDraft progress) {
-        return moves.stream()
-                .filter(move -> move.dirty() || progress.inWork(move.number()))
-                .filter(move -> progress.of(move.number()).isPresent())
+    private String describeBlocker(RolloutDraft progress) {
+        return transitions.stream()
+                .filter(transition -> transition.isDirty() || progress.isInProgress(transition.number()))
+                .filter(transition -> progress.find(transition.number()).isPresent())
                 .findFirst()
-                .flatMap(move -> waitsForData(move)
-                        .or(() -> move.successor()
+                .flatMap(transition -> dataWaitReason(transition)
+                        .or(() -> transition.successor()
                                 .map(task -> task.getStatus().getError().isEmpty()
                                         ? task.getStatus().getMessage()
                                         : task.getStatus().getError()))
                         .or(() -> Optional.of(progress.rollout().getFailure().getError()))
                         .filter(text -> !text.isEmpty())
-                        .map(text -> "slot " + move.number() + ": " + text))
+                        .map(text -> "slot " + transition.number() + ": " + text))
                 .orElse("");
     }
 
@@ -189,8 +189,8 @@ final class RolloutRound {
      * Returns the reason why the new task cannot start, if a task of a removed service still uses its data. The old
      * task keeps serving meanwhile.
      */
-    private Optional<String> waitsForData(SlotTransition move) {
-        return move.successor().flatMap(fence::blockerOf).map(fence::describe);
+    private Optional<String> dataWaitReason(SlotTransition transition) {
+        return transition.successor().flatMap(fence::blockerOf).map(fence::describe);
     }
 
     // ---- slots in progress
@@ -199,27 +199,27 @@ final class RolloutRound {
      * Advances the started slots. While the rollout is paused, no further serving task is stopped to make way for a new
      * one.
      */
-    private void moveOn(RolloutDraft progress, Plan.Draft plan) {
-        boolean goesOn = underWay(progress);
+    private void advanceStartedSlots(RolloutDraft progress, Plan.Builder plan) {
+        boolean inProgress = isInProgress(progress);
         DisruptionBudget budget =
-                new DisruptionBudget(state, service, moves.stream().map(SlotTransition::slot).toList(), nowMillis);
-        int mayStop = budget.left();
-        long mayDouble = policy.lanes() - moves.stream().filter(SlotTransition::runsBeside).count();
-        for (SlotTransition move : moves) {
+                new DisruptionBudget(state, service, transitions.stream().map(SlotTransition::slot).toList(), nowMillis);
+        int mayStop = budget.remaining();
+        long maySurge = policy.lanes() - transitions.stream().filter(SlotTransition::runsAlongside).count();
+        for (SlotTransition transition : transitions) {
             Optional<SlotProgress.Builder> slot =
-                    progress.of(move.number()).filter(known -> progress.begun(move.number()));
+                    progress.find(transition.number()).filter(existing -> progress.started(transition.number()));
             if (slot.isEmpty()) {
                 continue;
             }
-            if (move.successor().isEmpty()) {
-                beginAgainIfDue(move, slot.get(), progress, plan);
-            } else if (startsBeside(move, slot.get())) {
-                mayDouble -= startBeside(move, slot.get(), goesOn && mayDouble > 0, progress, plan) ? 1 : 0;
-            } else if (move.dirty()) {
-                if (mayStop <= 0 && move.running() && move.readyToSwap()) {
-                    budget.growsAtMillis().ifPresent(at -> wake(at, plan));
+            if (transition.successor().isEmpty()) {
+                retryIfDue(transition, slot.get(), progress, plan);
+            } else if (isStartFirst(transition, slot.get())) {
+                maySurge -= advanceStartFirst(transition, slot.get(), inProgress && maySurge > 0, progress, plan) ? 1 : 0;
+            } else if (transition.isDirty()) {
+                if (mayStop <= 0 && transition.isRunning() && transition.isReadyToSwap()) {
+                    budget.growsAtMillis().ifPresent(at -> wakeAt(at, plan));
                 }
-                mayStop -= swap(move, goesOn, mayStop > 0, slot.get(), plan) ? 1 : 0;
+                mayStop -= swap(transition, inProgress, mayStop > 0, slot.get(), plan) ? 1 : 0;
             }
         }
     }
@@ -228,71 +228,71 @@ final class RolloutRound {
      * True if the slot is updated start-first. An old task that is not running does not justify an extra task, and is
      * stopped as soon as the new one is prepared.
      */
-    private static boolean startsBeside(SlotTransition move, SlotProgress.Builder slot) {
-        return move.dirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
-                && (move.running() || move.runsBeside());
+    private static boolean isStartFirst(SlotTransition transition, SlotProgress.Builder slot) {
+        return transition.isDirty() && slot.getOrder() == UpdateConfig.Order.START_FIRST
+                && (transition.isRunning() || transition.runsAlongside());
     }
 
     /**
      * Restarts a slot that has a lane but no new task. That happens if the new task was lost with its node before the
      * swap, failed and must be retried before the slot serves, or was removed by a resume.
      */
-    private void beginAgainIfDue(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
-        boolean missing = move.dirty() || (slot.getRetryClockMillis() > 0 && move.endedForGood());
-        if (!missing || slot.getSettledClockMillis() > 0 || !underWay(progress)) {
+    private void retryIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
+        boolean missing = transition.isDirty() || (slot.getRetryClockMillis() > 0 && transition.isPermanentlyTerminated());
+        if (!missing || slot.getSettledClockMillis() > 0 || !isInProgress(progress)) {
             return;
         }
         if (slot.getRetryClockMillis() > nowMillis) {
-            wake(slot.getRetryClockMillis(), plan);
+            wakeAt(slot.getRetryClockMillis(), plan);
         } else {
-            begin(move, progress, plan);
+            startSlot(transition, progress, plan);
         }
     }
 
     /** Performs a stop-first swap if possible. Returns true if a running task is asked to stop. */
-    private boolean swap(SlotTransition move, boolean goesOn, boolean mayStop, SlotProgress.Builder slot,
-            Plan.Draft plan) {
+    private boolean swap(SlotTransition transition, boolean inProgress, boolean mayStop, SlotProgress.Builder slot,
+            Plan.Builder plan) {
         // An old task whose node was lost may reappear alongside a new task that has taken over meanwhile.
-        boolean swap = slot.getGood() || (goesOn && move.readyToSwap() && waitsForData(move).isEmpty()
-                && (mayStop || !move.running()));
-        boolean stops = false;
-        if (swap && !move.serving().isEmpty()) {
-            slot.setDeadlineClockMillis(deadline(move));
+        boolean shouldSwap = slot.getGood() || (inProgress && transition.isReadyToSwap() && dataWaitReason(transition).isEmpty()
+                && (mayStop || !transition.isRunning()));
+        boolean stopsRunningTask = false;
+        if (shouldSwap && !transition.serving().isEmpty()) {
+            slot.setDeadlineClockMillis(deadline(transition));
         }
-        for (Task old : move.old()) {
-            if (!TaskStates.ended(old) && (swap || !EffectiveTaskState.serves(state, old))) {
-                plan.desire(old, TaskState.TASK_STATE_SHUTDOWN);
-                stops |= TaskStates.running(old);
+        for (Task old : transition.oldTasks()) {
+            if (!TaskStates.isTerminal(old) && (shouldSwap || !EffectiveTaskState.mayBeRunning(state, old))) {
+                plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
+                stopsRunningTask |= TaskStates.isRunning(old);
             }
         }
-        return stops;
+        return stopsRunningTask;
     }
 
     /**
      * Advances a start-first slot: the new task runs alongside the old one and takes over once it is healthy. Returns
      * true if this call starts the new task.
      */
-    private boolean startBeside(SlotTransition move, SlotProgress.Builder slot, boolean mayDouble, RolloutDraft progress,
-            Plan.Draft plan) {
-        Task successor = move.successor().orElseThrow();
+    private boolean advanceStartFirst(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge, RolloutDraft progress,
+            Plan.Builder plan) {
+        Task successor = transition.successor().orElseThrow();
         if (slot.getGood()) {
-            move.old().forEach(old -> plan.desire(old, TaskState.TASK_STATE_SHUTDOWN));
+            transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
         } else if (order.mustStopFirst(successor)) {
             slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(successor.getStatus().getError());
-            plan.desire(successor, TaskState.TASK_STATE_REMOVE);
-            if (underWay(progress)) {
-                create(move, plan);
+            plan.setDesiredState(successor, TaskState.TASK_STATE_REMOVE);
+            if (isInProgress(progress)) {
+                createTask(transition, plan);
             }
-        } else if (successor.getDesired().getState() == TaskState.TASK_STATE_READY && mayDouble
-                && move.readyToRunBeside() && !fence.holdsBack(successor)) {
-            if (ClusterCapacity.hasRoomBeside(state, successor)) {
-                plan.desire(successor, TaskState.TASK_STATE_RUNNING);
+        } else if (successor.getDesired().getState() == TaskState.TASK_STATE_READY && maySurge
+                && transition.canStartAlongside() && !fence.holdsBack(successor)) {
+            if (ClusterCapacity.fitsAlongside(state, successor)) {
+                plan.setDesiredState(successor, TaskState.TASK_STATE_RUNNING);
                 return true;
             }
             // An earlier rollout placed the successor to take over the old task's resources, so both cannot run
             // together.
-            plan.takeBack(successor);
-            create(move, plan);
+            plan.cancel(successor);
+            createTask(transition, plan);
         }
         return false;
     }
@@ -301,17 +301,17 @@ final class RolloutRound {
      * Cancels tasks that were only prepared, because the rollout is paused. Slots in the middle of a swap are left
      * alone.
      */
-    private void takeBack(RolloutDraft progress, Plan.Draft plan) {
-        for (SlotTransition move : moves) {
-            if (move.dirty() && move.preparedAhead().isPresent()) {
-                plan.desire(move.preparedAhead().get(), TaskState.TASK_STATE_REMOVE);
+    private void cancelPreparedTasks(RolloutDraft progress, Plan.Builder plan) {
+        for (SlotTransition transition : transitions) {
+            if (transition.isDirty() && transition.preparedAhead().isPresent()) {
+                plan.setDesiredState(transition.preparedAhead().get(), TaskState.TASK_STATE_REMOVE);
             } else {
-                takeBackUnbegun(move, progress, plan);
+                cancelIfNotStarted(transition, progress, plan);
             }
-            boolean untouched = move.dirty() && !move.serving().isEmpty()
-                    && (move.successor().isEmpty() || move.preparedAhead().isPresent());
-            if (untouched && progress.inWork(move.number())) {
-                progress.giveBack(move.number());
+            boolean untouched = transition.isDirty() && !transition.serving().isEmpty()
+                    && (transition.successor().isEmpty() || transition.preparedAhead().isPresent());
+            if (untouched && progress.isInProgress(transition.number())) {
+                progress.releaseLane(transition.number());
             }
         }
     }
@@ -322,128 +322,128 @@ final class RolloutRound {
      * task instead. A task that the restart policy created to replace a lost task stays, even if it happens to match
      * the current revision.
      */
-    private static void takeBackUnbegun(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
-        if (move.dirty() && !progress.begun(move.number()) && !move.lost()) {
-            move.successor()
+    private static void cancelIfNotStarted(SlotTransition transition, RolloutDraft progress, Plan.Builder plan) {
+        if (transition.isDirty() && !progress.started(transition.number()) && !transition.isLost()) {
+            transition.successor()
                     .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY)
-                    .ifPresent(task -> plan.desire(task, TaskState.TASK_STATE_REMOVE));
+                    .ifPresent(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
         }
     }
 
     // ---- lanes
 
     /** Assigns free lanes to the next slots. A stage that has not been passed limits how many slots start. */
-    private void handOut(RolloutDraft progress, Plan.Draft plan) {
-        long occupied = moves.stream().filter(move -> occupiesLane(move, progress)).count();
-        long free = Math.min(policy.lanes() - occupied, new Stages(policy, nowMillis).left(progress));
-        List<SlotTransition> due = due(progress, plan);
+    private void assignLanes(RolloutDraft progress, Plan.Builder plan) {
+        long occupied = transitions.stream().filter(transition -> occupiesLane(transition, progress)).count();
+        long free = Math.min(policy.lanes() - occupied, new Stages(policy, nowMillis).slotsUntilNextStage(progress));
+        List<SlotTransition> due = dueSlots(progress, plan);
         if (free > 0) {
-            inOrder(due, progress).limit(free).forEach(move -> begin(move, progress, plan));
+            byPriority(due, progress).limit(free).forEach(transition -> startSlot(transition, progress, plan));
         }
         if (due.size() > free) {
-            moves.stream()
-                    .filter(move -> occupiesLane(move, progress))
-                    .mapToLong(move -> progress.of(move.number())
+            transitions.stream()
+                    .filter(transition -> occupiesLane(transition, progress))
+                    .mapToLong(transition -> progress.find(transition.number())
                             .map(slot -> RolloutDraft.laneFreeAt(slot, policy))
                             .orElse(0L))
                     .min()
-                    .ifPresent(at -> wake(at, plan));
+                    .ifPresent(at -> wakeAt(at, plan));
         }
     }
 
-    private List<SlotTransition> due(RolloutDraft progress, Plan.Draft plan) {
-        return moves.stream().filter(move -> move.dirty() && isDue(move, progress, plan)).toList();
+    private List<SlotTransition> dueSlots(RolloutDraft progress, Plan.Builder plan) {
+        return transitions.stream().filter(transition -> transition.isDirty() && isDue(transition, progress, plan)).toList();
     }
 
-    private Stream<SlotTransition> inOrder(List<SlotTransition> due, RolloutDraft progress) {
-        return due.stream().sorted(SlotPriority.of(state, progress));
+    private Stream<SlotTransition> byPriority(List<SlotTransition> due, RolloutDraft progress) {
+        return due.stream().sorted(SlotPriority.comparator(state, progress));
     }
 
-    private boolean occupiesLane(SlotTransition move, RolloutDraft progress) {
-        return progress.of(move.number()).filter(slot -> nowMillis < RolloutDraft.laneFreeAt(slot, policy)).isPresent();
+    private boolean occupiesLane(SlotTransition transition, RolloutDraft progress) {
+        return progress.find(transition.number()).filter(slot -> nowMillis < RolloutDraft.laneFreeAt(slot, policy)).isPresent();
     }
 
-    private boolean isDue(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
-        Optional<SlotProgress.Builder> slot = progress.of(move.number());
+    private boolean isDue(SlotTransition transition, RolloutDraft progress, Plan.Builder plan) {
+        Optional<SlotProgress.Builder> slot = progress.find(transition.number());
         if (slot.isEmpty()) {
             return true;
         }
         if (slot.get().getRetryClockMillis() > nowMillis) {
-            wake(slot.get().getRetryClockMillis(), plan);
+            wakeAt(slot.get().getRetryClockMillis(), plan);
             return false;
         }
-        return !progress.begun(move.number())
-                || (slot.get().getSettledClockMillis() > 0 && move.successor().isEmpty());
+        return !progress.started(transition.number())
+                || (slot.get().getSettledClockMillis() > 0 && transition.successor().isEmpty());
     }
 
     /**
      * Starts the slot and creates its new task, unless one exists. Old tasks that are not serving are shut down
      * immediately.
      */
-    private void begin(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
-        SlotProgress.Builder slot = progress.begin(move.number(), nowMillis, deadline(move));
-        order.decide(move, slot);
-        if (move.successor().isEmpty()) {
-            create(move, plan);
+    private void startSlot(SlotTransition transition, RolloutDraft progress, Plan.Builder plan) {
+        SlotProgress.Builder slot = progress.start(transition.number(), nowMillis, deadline(transition));
+        order.decide(transition, slot);
+        if (transition.successor().isEmpty()) {
+            createTask(transition, plan);
         }
-        for (Task old : move.old()) {
-            if (!EffectiveTaskState.serves(state, old)) {
-                plan.desire(old, TaskState.TASK_STATE_SHUTDOWN);
+        for (Task old : transition.oldTasks()) {
+            if (!EffectiveTaskState.mayBeRunning(state, old)) {
+                plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN);
             }
         }
     }
 
     /** Prepares the tasks of the slots that are updated next, so that each update can begin with the swap. */
-    private void prepareAhead(RolloutDraft progress, Plan.Draft plan) {
+    private void prepareAhead(RolloutDraft progress, Plan.Builder plan) {
         if (!policy.preparesAhead()) {
             return;
         }
-        long begun = progress.begun();
-        long most = Math.min(policy.lanes(), new Stages(policy, nowMillis).left(progress));
-        long prepared = moves.stream()
-                .filter(move -> !progress.begun(move.number()) && move.preparedAhead().isPresent())
+        long started = progress.started();
+        long limit = Math.min(policy.lanes(), new Stages(policy, nowMillis).slotsUntilNextStage(progress));
+        long prepared = transitions.stream()
+                .filter(transition -> !progress.started(transition.number()) && transition.preparedAhead().isPresent())
                 .count();
-        if (begun == 0 || prepared >= most) {
+        if (started == 0 || prepared >= limit) {
             return;
         }
-        inOrder(due(progress, plan), progress)
-                .filter(move -> !progress.begun(move.number()) && move.running() && move.successor().isEmpty())
-                .limit(most - prepared)
-                .forEach(move -> create(move, plan));
+        byPriority(dueSlots(progress, plan), progress)
+                .filter(transition -> !progress.started(transition.number()) && transition.isRunning() && transition.successor().isEmpty())
+                .limit(limit - prepared)
+                .forEach(transition -> createTask(transition, plan));
     }
 
-    private void create(SlotTransition move, Plan.Draft plan) {
-        Slot slot = move.slot();
-        Task predecessor = move.serving().stream().findFirst().orElseGet(() -> slot.tasks().getLast());
+    private void createTask(SlotTransition transition, Plan.Builder plan) {
+        Slot slot = transition.slot();
+        Task predecessor = transition.serving().stream().findFirst().orElseGet(() -> slot.tasks().getLast());
         plan.create(NewTask.heldBack(ids, slot.id(), service.getRevision(), Optional.of(predecessor)).build());
     }
 
-    private long deadline(SlotTransition move) {
-        return nowMillis + move.graceMillis() + policy.startDeadlineMillis() + policy.minHealthyMillis();
+    private long deadline(SlotTransition transition) {
+        return nowMillis + transition.graceMillis() + policy.startDeadlineMillis() + policy.minHealthyMillis();
     }
 
     // ---- completion
 
     /** True if every slot is on the new revision and none is in progress. */
-    private boolean moved(RolloutDraft progress) {
-        return moves.stream().noneMatch(move -> move.dirty() || progress.inWork(move.number()));
+    private boolean allSlotsUpdated(RolloutDraft progress) {
+        return transitions.stream().noneMatch(transition -> transition.isDirty() || progress.isInProgress(transition.number()));
     }
 
-    private void completeIfDone(RolloutDraft progress, Plan.Draft plan) {
-        if (!moved(progress)) {
+    private void completeIfDone(RolloutDraft progress, Plan.Builder plan) {
+        if (!allSlotsUpdated(progress)) {
             return;
         }
         Rollout.Builder rollout = progress.rollout();
         if (nowMillis < rollout.getWatchUntilClockMillis()) {
-            wake(rollout.getWatchUntilClockMillis(), plan);
+            wakeAt(rollout.getWatchUntilClockMillis(), plan);
         } else {
             RolloutTransitions.complete(rollout, state, nowMillis);
         }
     }
 
-    private void wake(long atMillis, Plan.Draft plan) {
+    private void wakeAt(long atMillis, Plan.Builder plan) {
         if (atMillis != Long.MAX_VALUE) {
-            plan.wake(TimerKey.service(service.getId()), atMillis);
+            plan.wakeAt(TimerKey.service(service.getId()), atMillis);
         }
     }
 }

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  */
 final class RolloutStart {
 
-    static final String IN_PROGRESS = "update in progress";
+    static final String IN_PROGRESS_MESSAGE = "update in progress";
 
     private RolloutStart() {}
 
@@ -33,26 +33,26 @@ final class RolloutStart {
      * that the replaced rollout left in the middle of a swap, with no running task, is in progress from the start. It
      * occupies a lane, so that the parallelism limit holds across updates.
      */
-    static Optional<Rollout> begun(ClusterState state, Service service, List<SlotTransition> moves,
+    static Optional<Rollout> forUpdate(ClusterState state, Service service, List<SlotTransition> transitions,
             Optional<Rollout> replaced, long nowMillis) {
-        Set<Integer> inWork = replaced.stream()
+        Set<Integer> inProgress = replaced.stream()
                 .flatMap(rollout -> rollout.getSlotsList().stream())
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                 .map(SlotProgress::getSlot)
                 .collect(Collectors.toSet());
-        List<SlotTransition> left = moves.stream().filter(move -> inWork.contains(move.number()) && !move.running()).toList();
-        List<SlotTransition> toMove = moves.stream().filter(move -> move.dirty() || left.contains(move)).toList();
-        UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), moves.size());
-        return toMove.isEmpty()
+        List<SlotTransition> remaining = transitions.stream().filter(transition -> inProgress.contains(transition.number()) && !transition.isRunning()).toList();
+        List<SlotTransition> toUpdate = transitions.stream().filter(transition -> transition.isDirty() || remaining.contains(transition)).toList();
+        UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), transitions.size());
+        return toUpdate.isEmpty()
                 ? Optional.empty()
-                : Optional.of(underWay(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
+                : Optional.of(initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
                         .setState(RolloutState.ROLLOUT_STATE_UPDATING)
-                        .setMessage(IN_PROGRESS)
+                        .setMessage(IN_PROGRESS_MESSAGE)
                         .setStartedAt(StateTime.wallTime(state, nowMillis))
-                        .setFromRevision(mostCommonRevision(toMove))
+                        .setFromRevision(mostCommonRevision(toUpdate))
                         .setToRevision(service.getRevision())
-                        .setSlotsTotal(toMove.size())
-                        .addAllSlots(left.stream().map(move -> carriedOver(move, policy, nowMillis)).toList())
+                        .setSlotsTotal(toUpdate.size())
+                        .addAllSlots(remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList())
                         .build());
     }
 
@@ -63,16 +63,16 @@ final class RolloutStart {
      * @param rolledBack the service with the target as its current revision
      * @param replaced the rollout that is being rolled back, or that ended earlier
      */
-    static Rollout backTo(ClusterState state, Service service, Service back, Optional<Rollout> replaced,
+    static Rollout forRollback(ClusterState state, Service service, Service rolledBack, Optional<Rollout> replaced,
             String message, long nowMillis) {
-        List<SlotTransition> moves = SlotTransition.allOf(state, back);
-        UpdatePolicy policy = UpdatePolicy.of(service, service.getRollback(), moves.size());
-        Optional<Rollout> begun = begun(state, back.toBuilder().setUpdate(service.getRollback()).build(), moves,
+        List<SlotTransition> transitions = SlotTransition.allOf(state, rolledBack);
+        UpdatePolicy policy = UpdatePolicy.of(service, service.getRollback(), transitions.size());
+        Optional<Rollout> started = forUpdate(state, rolledBack.toBuilder().setUpdate(service.getRollback()).build(), transitions,
                 replaced, nowMillis);
-        Rollout.Builder rollout = begun.map(Rollout::toBuilder)
-                .orElseGet(() -> underWay(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
+        Rollout.Builder rollout = started.map(Rollout::toBuilder)
+                .orElseGet(() -> initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
                         .setStartedAt(StateTime.wallTime(state, nowMillis))
-                        .setToRevision(back.getRevision())
+                        .setToRevision(rolledBack.getRevision())
                         .setSlotsTotal(1));
         return rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .setMessage(message)
@@ -84,76 +84,76 @@ final class RolloutStart {
      * Resumes a paused rollout with its counters reset. Earlier failures no longer count, and the failure ratio refers
      * to all slots that can still fail: the remaining slots and the started ones. Failed slots are retried immediately.
      */
-    static Rollout forgiven(ClusterState state, Service service, Rollout rollout, long nowMillis) {
-        List<SlotTransition> moves = SlotTransition.allOf(state, service);
-        UpdatePolicy policy = UpdatePolicy.of(service, rollout.getPolicy(), moves.size());
+    static Rollout resumeAndReset(ClusterState state, Service service, Rollout rollout, long nowMillis) {
+        List<SlotTransition> transitions = SlotTransition.allOf(state, service);
+        UpdatePolicy policy = UpdatePolicy.of(service, rollout.getPolicy(), transitions.size());
         List<SlotProgress> carried = new ArrayList<>();
-        int left = 0;
-        for (SlotTransition move : moves) {
-            boolean begun = rollout.getSlotsList()
+        int remaining = 0;
+        for (SlotTransition transition : transitions) {
+            boolean started = rollout.getSlotsList()
                     .stream()
-                    .anyMatch(progress -> progress.getSlot() == move.number()
+                    .anyMatch(progress -> progress.getSlot() == transition.number()
                             && progress.getStartedClockMillis() > 0);
-            if (begun && (!move.dirty() || move.successor().isPresent())) {
-                carried.add(carriedOver(move, policy, nowMillis));
-            } else if (move.dirty()) {
-                left++;
+            if (started && (!transition.isDirty() || transition.successor().isPresent())) {
+                carried.add(carryOver(transition, policy, nowMillis));
+            } else if (transition.isDirty()) {
+                remaining++;
             }
         }
-        return goingOn(rollout, policy, nowMillis).toBuilder()
+        return resume(rollout, policy, nowMillis).toBuilder()
                 .setStartedAt(StateTime.wallTime(state, nowMillis))
                 .setStartedClockMillis(nowMillis)
                 .clearFailure()
-                .setSlotsTotal(Math.max(1, carried.size() + left))
+                .setSlotsTotal(Math.max(1, carried.size() + remaining))
                 .clearSlots()
                 .addAllSlots(carried)
-                .setWatchUntilClockMillis(nowMillis + policy.watchMillis())
+                .setWatchUntilClockMillis(nowMillis + policy.finalMonitorMillis())
                 .build();
     }
 
     /** Resumes a paused rollout with all its recorded progress. */
-    static Rollout goingOn(Rollout rollout, UpdatePolicy policy, long nowMillis) {
-        boolean rollback = RolloutStates.rollback(rollout);
-        return underWay(rollout.toBuilder(), policy, nowMillis)
+    static Rollout resume(Rollout rollout, UpdatePolicy policy, long nowMillis) {
+        boolean rollback = RolloutStates.isRollback(rollout);
+        return initialize(rollout.toBuilder(), policy, nowMillis)
                 .setStartedClockMillis(rollout.getStartedClockMillis())
                 .setState(rollback
                         ? RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                         : RolloutState.ROLLOUT_STATE_UPDATING)
-                .setMessage(rollback ? "rollback in progress" : IN_PROGRESS)
+                .setMessage(rollback ? "rollback in progress" : IN_PROGRESS_MESSAGE)
                 .clearCompletedAt()
                 .clearPauseCause()
                 .clearPausedAt()
                 .build();
     }
 
-    private static SlotProgress carriedOver(SlotTransition move, UpdatePolicy policy, long nowMillis) {
-        boolean settled = !move.dirty() && move.successor().filter(TaskStates::running).isPresent();
+    private static SlotProgress carryOver(SlotTransition transition, UpdatePolicy policy, long nowMillis) {
+        boolean settled = !transition.isDirty() && transition.successor().filter(TaskStates::isRunning).isPresent();
         return SlotProgress.newBuilder()
-                .setSlot(move.number())
+                .setSlot(transition.number())
                 .setStartedClockMillis(Math.max(1, nowMillis))
                 .setSettledClockMillis(settled ? Math.max(1, nowMillis) : 0)
                 .setGood(settled)
-                .setDeadlineClockMillis(nowMillis + move.graceMillis() + policy.startDeadlineMillis()
+                .setDeadlineClockMillis(nowMillis + transition.graceMillis() + policy.startDeadlineMillis()
                         + policy.minHealthyMillis())
-                .setOrder(move.runsBeside() ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST)
-                .setRetryClockMillis(!settled && move.waitsForRestart() ? Math.max(1, nowMillis) : 0)
+                .setOrder(transition.runsAlongside() ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST)
+                .setRetryClockMillis(!settled && transition.waitsForRestart() ? Math.max(1, nowMillis) : 0)
                 .build();
     }
 
-    private static Rollout.Builder underWay(Rollout.Builder rollout, UpdatePolicy policy, long nowMillis) {
+    private static Rollout.Builder initialize(Rollout.Builder rollout, UpdatePolicy policy, long nowMillis) {
         return rollout.setStartedClockMillis(nowMillis)
                 .setPolicy(policy.config())
                 .setProgressDeadlineClockMillis(policy.progressDeadline(nowMillis));
     }
 
-    private static long mostCommonRevision(List<SlotTransition> moves) {
-        Map<Long, Long> count = moves.stream()
-                .flatMap(move -> move.old().isEmpty() ? move.slot().last().stream() : Stream.of(move.old().getFirst()))
+    private static long mostCommonRevision(List<SlotTransition> transitions) {
+        Map<Long, Long> counts = transitions.stream()
+                .flatMap(transition -> transition.oldTasks().isEmpty() ? transition.slot().lastDesired().stream() : Stream.of(transition.oldTasks().getFirst()))
                 .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
-        Optional<Map.Entry<Long, Long>> most = count.entrySet()
+        Optional<Map.Entry<Long, Long>> mostCommon = counts.entrySet()
                 .stream()
                 .max(Map.Entry.<Long, Long>comparingByValue()
                         .thenComparing(Map.Entry.comparingByKey(Comparator.naturalOrder())));
-        return most.map(Map.Entry::getKey).orElse(0L);
+        return mostCommon.map(Map.Entry::getKey).orElse(0L);
     }
 }

@@ -18,12 +18,12 @@ final class RolloutTransitions {
 
     private RolloutTransitions() {}
 
-    static void pause(Rollout.Builder rollout, PauseCause cause, String why, Timestamp now) {
-        boolean rollback = rollback(rollout);
+    static void pause(Rollout.Builder rollout, PauseCause cause, String reason, Timestamp now) {
+        boolean rollback = isRollback(rollout);
         rollout.setState(rollback
                 ? RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
                 : RolloutState.ROLLOUT_STATE_PAUSED)
-                .setMessage((rollback ? "rollback" : "update") + " paused " + why)
+                .setMessage((rollback ? "rollback" : "update") + " paused " + reason)
                 .setPauseCause(cause)
                 .setPausedAt(now)
                 .clearProgressDeadlineClockMillis()
@@ -31,7 +31,7 @@ final class RolloutTransitions {
     }
 
     static void complete(Rollout.Builder rollout, ClusterState state, long nowMillis) {
-        boolean rollback = rollback(rollout);
+        boolean rollback = isRollback(rollout);
         rollout.setState(rollback
                 ? RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
                 : RolloutState.ROLLOUT_STATE_COMPLETED)
@@ -45,16 +45,16 @@ final class RolloutTransitions {
         return "due to failure or early termination of task " + taskId;
     }
 
-    static String withoutProgress(long millis, String why) {
-        return "without progress for " + duration(millis) + (why.isEmpty() ? "" : ": " + why);
+    static String withoutProgress(long millis, String reason) {
+        return "without progress for " + formatDuration(millis) + (reason.isEmpty() ? "" : ": " + reason);
     }
 
     /** Formats a duration as a user would write it, such as {@code 10m} or {@code 1m30s}. */
-    static String duration(long millis) {
+    static String formatDuration(long millis) {
         return Duration.ofMillis(millis).toString().substring(2).toLowerCase(Locale.ROOT);
     }
 
-    private static boolean rollback(Rollout.Builder rollout) {
-        return RolloutStates.rollback(rollout.buildPartial());
+    private static boolean isRollback(Rollout.Builder rollout) {
+        return RolloutStates.isRollback(rollout.buildPartial());
     }
 }

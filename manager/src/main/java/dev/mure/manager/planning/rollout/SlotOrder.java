@@ -15,44 +15,44 @@ final class SlotOrder {
 
     private final ClusterState state;
     private final Service service;
-    private final Order wanted;
+    private final Order configured;
 
-    SlotOrder(ClusterState state, Service service, Order wanted) {
+    SlotOrder(ClusterState state, Service service, Order configured) {
         this.state = state;
         this.service = service;
-        this.wanted = wanted;
+        this.configured = configured;
     }
 
     /**
      * Records the order for a slot that gets a lane. AUTO chooses start-first if there is capacity for both tasks and
      * they would share no data.
      */
-    void decide(SlotTransition move, SlotProgress.Builder slot) {
+    void decide(SlotTransition transition, SlotProgress.Builder slot) {
         slot.clearOrderReason();
-        switch (wanted) {
+        switch (configured) {
             case START_FIRST -> slot.setOrder(Order.START_FIRST);
             case STOP_FIRST, ORDER_UNSPECIFIED, UNRECOGNIZED -> slot.setOrder(Order.STOP_FIRST);
             case AUTO -> {
-                Optional<String> missing = missingBeside(move);
-                slot.setOrder(missing.isEmpty() ? Order.START_FIRST : Order.STOP_FIRST);
-                missing.ifPresent(slot::setOrderReason);
+                Optional<String> reason = stopFirstReason(transition);
+                slot.setOrder(reason.isEmpty() ? Order.START_FIRST : Order.STOP_FIRST);
+                reason.ifPresent(slot::setOrderReason);
             }
         }
     }
 
     /** True if a new task that was to start first is unschedulable, and AUTO allows falling back to stop-first. */
     boolean mustStopFirst(Task successor) {
-        return wanted == Order.AUTO && successor.getNodeId().isEmpty() && !successor.getStatus().getError().isEmpty();
+        return configured == Order.AUTO && successor.getNodeId().isEmpty() && !successor.getStatus().getError().isEmpty();
     }
 
-    private Optional<String> missingBeside(SlotTransition move) {
+    private Optional<String> stopFirstReason(SlotTransition transition) {
         Optional<Revision> revision = state.currentRevision(service);
-        if (revision.filter(next -> LocalVolumes.hasLastingData(next.getTask())).isPresent()) {
-            boolean volume = LocalVolumes.hasNamed(revision.get().getTask());
-            return Optional.of("two tasks would write to its " + (volume ? "volume" : "directory"));
+        if (revision.filter(next -> LocalVolumes.hasPersistentData(next.getTask())).isPresent()) {
+            boolean hasVolume = LocalVolumes.hasNamedVolume(revision.get().getTask());
+            return Optional.of("two tasks would write to its " + (hasVolume ? "volume" : "directory"));
         }
-        return revision.isEmpty() || move.serving().isEmpty()
+        return revision.isEmpty() || transition.serving().isEmpty()
                 ? Optional.empty()
-                : ClusterCapacity.missingBeside(state, service, revision.get(), move.serving().getFirst());
+                : ClusterCapacity.startFirstBlocker(state, service, revision.get(), transition.serving().getFirst());
     }
 }

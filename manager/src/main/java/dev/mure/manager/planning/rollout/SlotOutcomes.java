@@ -22,62 +22,62 @@ final class SlotOutcomes {
     private final ClusterState state;
     private final Service service;
     private final UpdatePolicy policy;
-    private final FailureRule failures;
+    private final FailureRule failureRule;
     private final long nowMillis;
 
     SlotOutcomes(ClusterState state, Service service, UpdatePolicy policy, long nowMillis) {
         this.state = state;
         this.service = service;
         this.policy = policy;
-        this.failures = new FailureRule(state);
+        this.failureRule = new FailureRule(state);
         this.nowMillis = nowMillis;
     }
 
     /** Records the outcomes of all slots. Returns the first task whose failure is newly counted. */
-    Optional<Task> note(List<SlotTransition> moves, RolloutDraft progress, Plan.Draft plan) {
-        Optional<Task> blamed = Optional.empty();
-        for (SlotTransition move : moves) {
-            Optional<Task> counted = note(move, progress, plan);
-            blamed = blamed.or(() -> counted);
+    Optional<Task> record(List<SlotTransition> transitions, RolloutDraft progress, Plan.Builder plan) {
+        Optional<Task> firstFailed = Optional.empty();
+        for (SlotTransition transition : transitions) {
+            Optional<Task> counted = record(transition, progress, plan);
+            firstFailed = firstFailed.or(() -> counted);
         }
-        return blamed;
+        return firstFailed;
     }
 
-    private Optional<Task> note(SlotTransition move, RolloutDraft progress, Plan.Draft plan) {
-        Optional<Task> blamed = Optional.empty();
-        for (Task ended : move.endedSuccessors()) {
-            if (!concerned(move, ended, progress)) {
+    private Optional<Task> record(SlotTransition transition, RolloutDraft progress, Plan.Builder plan) {
+        Optional<Task> firstFailed = Optional.empty();
+        for (Task terminated : transition.terminatedSuccessors()) {
+            if (!isRelevant(transition, terminated, progress)) {
                 continue;
             }
-            SlotProgress.Builder slot = progress.ahead(move.number());
-            boolean excused = failures.isFailure(ended) && FailureRule.excused(ended, slot, !move.serving().isEmpty());
-            if (failures.isFailure(ended) && !excused && count(ended, ended.getStatus().getError(), slot, progress)) {
-                blamed = blamed.or(() -> Optional.of(ended));
+            SlotProgress.Builder slot = progress.getOrCreate(transition.number());
+            boolean tolerated = failureRule.isFailure(terminated) && FailureRule.tolerate(terminated, slot, !transition.serving().isEmpty());
+            if (failureRule.isFailure(terminated) && !tolerated && countFailure(terminated, terminated.getStatus().getError(), slot, progress)) {
+                firstFailed = firstFailed.or(() -> Optional.of(terminated));
             }
-            if (!move.serving().isEmpty()) {
+            if (!transition.serving().isEmpty()) {
                 slot.setRetryClockMillis(
-                        excused ? FailureRule.retryElsewhereAt(ended, slot) : failures.retryAt(ended));
+                        tolerated ? FailureRule.retryElsewhereAt(terminated, slot) : failureRule.retryAt(terminated));
             }
         }
-        Optional<SlotProgress.Builder> slot = progress.of(move.number());
-        if (slot.isPresent() && progress.inWork(move.number())) {
-            settleIfDone(move, slot.get(), progress, plan);
-            if (slot.get().getSettledClockMillis() == 0 && late(move, slot.get(), plan)) {
-                blamed = blamed.or(() -> giveUp(move, slot.get(), progress));
+        Optional<SlotProgress.Builder> slot = progress.find(transition.number());
+        if (slot.isPresent() && progress.isInProgress(transition.number())) {
+            settleIfDone(transition, slot.get(), progress, plan);
+            if (slot.get().getSettledClockMillis() == 0 && isOverdue(transition, slot.get(), plan)) {
+                firstFailed = firstFailed.or(() -> failOverdue(transition, slot.get(), progress));
             }
         }
-        slot.ifPresent(known -> takeBackIfGivenUp(move, known, plan));
-        return blamed;
+        slot.ifPresent(entry -> cancelIfGivenUp(transition, entry, plan));
+        return firstFailed;
     }
 
     /**
      * Cancels the new task of a slot that was given up on while its old task still serves. The retry creates another
      * task.
      */
-    private static void takeBackIfGivenUp(SlotTransition move, SlotProgress.Builder slot, Plan.Draft plan) {
+    private static void cancelIfGivenUp(SlotTransition transition, SlotProgress.Builder slot, Plan.Builder plan) {
         boolean givenUp = slot.getSettledClockMillis() > 0 && !slot.getGood();
-        if (givenUp && move.dirty() && !move.serving().isEmpty()) {
-            move.successor().ifPresent(plan::takeBack);
+        if (givenUp && transition.isDirty() && !transition.serving().isEmpty()) {
+            transition.successor().ifPresent(plan::cancel);
         }
     }
 
@@ -86,20 +86,20 @@ final class SlotOutcomes {
      * the target revision that was due to start since the rollout began, for example in a slot added meanwhile. Tasks
      * that ran earlier and were never touched are ignored.
      */
-    private static boolean concerned(SlotTransition move, Task ended, RolloutDraft progress) {
-        long ran = ended.getStatus().getRunningClockMillis();
-        return move.dirty() || progress.of(move.number()).isPresent() || ran == 0
-                || ran >= progress.rollout().getStartedClockMillis();
+    private static boolean isRelevant(SlotTransition transition, Task terminated, RolloutDraft progress) {
+        long runningSince = terminated.getStatus().getRunningClockMillis();
+        return transition.isDirty() || progress.find(transition.number()).isPresent() || runningSince == 0
+                || runningSince >= progress.rollout().getStartedClockMillis();
     }
 
     /** Counts a failure, at most once per slot. Returns true if this call counted it. */
-    private boolean count(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
+    private boolean countFailure(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
         slot.setGood(false);
         if (!slot.getFailedTaskId().isEmpty()) {
             return false;
         }
         slot.setFailedTaskId(failed.getId());
-        progress.rollout().setFailure(failures.report(failed, error));
+        progress.rollout().setFailure(failureRule.report(failed, error));
         return true;
     }
 
@@ -108,71 +108,71 @@ final class SlotOutcomes {
      * serve, the slot settles only once a task is actually running, because an earlier swap may have left it without
      * one. A tolerated failure does not settle the slot.
      */
-    private void settleIfDone(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
-        boolean retries = slot.getRetryClockMillis() > 0 && move.dirty();
-        boolean excused = slot.getFailedTaskId().isEmpty() && slot.getInfrastructureFailures() > 0;
-        if (retries) {
-            if (move.running() && !excused) {
+    private void settleIfDone(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
+        boolean retrying = slot.getRetryClockMillis() > 0 && transition.isDirty();
+        boolean tolerated = slot.getFailedTaskId().isEmpty() && slot.getInfrastructureFailures() > 0;
+        if (retrying) {
+            if (transition.isRunning() && !tolerated) {
                 progress.settle(slot, nowMillis, policy);
             }
-        } else if (!move.endedSuccessors().isEmpty()) {
-            Task ended = move.endedSuccessors().getFirst();
-            if (!ended.getId().equals(slot.getLastInfrastructureTaskId())) {
-                long ran = ended.getStatus().getRunningClockMillis();
-                progress.settle(slot, ran > 0 ? ran : ended.getStatus().getClockMillis(), policy);
+        } else if (!transition.terminatedSuccessors().isEmpty()) {
+            Task terminated = transition.terminatedSuccessors().getFirst();
+            if (!terminated.getId().equals(slot.getLastInfrastructureTaskId())) {
+                long runningSince = terminated.getStatus().getRunningClockMillis();
+                progress.settle(slot, runningSince > 0 ? runningSince : terminated.getStatus().getClockMillis(), policy);
             }
-        } else if (!move.dirty() && move.endedForGood() && slot.getRetryClockMillis() == 0) {
+        } else if (!transition.isDirty() && transition.isPermanentlyTerminated() && slot.getRetryClockMillis() == 0) {
             progress.settle(slot, nowMillis, policy);
-            slot.setGood(move.slot().last().filter(SlotOutcomes::completed).isPresent());
-            progress.gotOn(nowMillis, policy);
+            slot.setGood(transition.slot().lastDesired().filter(SlotOutcomes::isComplete).isPresent());
+            progress.recordProgress(nowMillis, policy);
         } else {
-            move.successor().filter(TaskStates::running).ifPresent(task -> settleWhenGood(task, slot, progress, plan));
+            transition.successor().filter(TaskStates::isRunning).ifPresent(task -> settleWhenHealthy(task, slot, progress, plan));
         }
     }
 
-    private static boolean completed(Task task) {
+    private static boolean isComplete(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE;
     }
 
     /** Settles the slot once its task has been running and healthy for the policy's min-healthy time. */
-    private void settleWhenGood(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Draft plan) {
-        long goodAt = Math.max(slot.getStartedClockMillis(), task.getStatus().getRunningClockMillis())
+    private void settleWhenHealthy(Task task, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
+        long healthyAt = Math.max(slot.getStartedClockMillis(), task.getStatus().getRunningClockMillis())
                 + MinHealthy.millis(state, policy.config(), task);
-        if (nowMillis < goodAt) {
-            plan.wake(TimerKey.service(service.getId()), goodAt);
+        if (nowMillis < healthyAt) {
+            plan.wakeAt(TimerKey.service(service.getId()), healthyAt);
             return;
         }
-        progress.settle(slot, goodAt, policy);
+        progress.settle(slot, healthyAt, policy);
         slot.setGood(true);
-        progress.gotOn(goodAt, policy);
+        progress.recordProgress(healthyAt, policy);
     }
 
     /**
      * True if the slot's deadline has passed. A slot that only waits for the disruption budget to stop its old task is
      * not overdue.
      */
-    private boolean late(SlotTransition move, SlotProgress.Builder slot, Plan.Draft plan) {
-        boolean waitsForTheBudget =
-                slot.getOrder() != UpdateConfig.Order.START_FIRST && move.readyToSwap() && move.running();
-        if (waitsForTheBudget || slot.getDeadlineClockMillis() == 0) {
+    private boolean isOverdue(SlotTransition transition, SlotProgress.Builder slot, Plan.Builder plan) {
+        boolean waitsForBudget =
+                slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap() && transition.isRunning();
+        if (waitsForBudget || slot.getDeadlineClockMillis() == 0) {
             return false;
         }
-        plan.wake(TimerKey.service(service.getId()), slot.getDeadlineClockMillis());
+        plan.wakeAt(TimerKey.service(service.getId()), slot.getDeadlineClockMillis());
         return nowMillis >= slot.getDeadlineClockMillis();
     }
 
     /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */
-    private Optional<Task> giveUp(SlotTransition move, SlotProgress.Builder slot, RolloutDraft progress) {
-        Task late = move.successor().orElseGet(() -> move.slot().tasks().getLast());
-        String error = late.getStatus().getError().isEmpty()
-                ? late.getStatus().getMessage()
-                : late.getStatus().getError();
-        boolean counted = count(late, "not running within " + RolloutTransitions.duration(policy.startDeadlineMillis())
+    private Optional<Task> failOverdue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress) {
+        Task overdue = transition.successor().orElseGet(() -> transition.slot().tasks().getLast());
+        String error = overdue.getStatus().getError().isEmpty()
+                ? overdue.getStatus().getMessage()
+                : overdue.getStatus().getError();
+        boolean counted = countFailure(overdue, "not running within " + RolloutTransitions.formatDuration(policy.startDeadlineMillis())
                 + (error.isEmpty() ? "" : ": " + error), slot, progress);
-        if (!move.serving().isEmpty()) {
-            slot.setRetryClockMillis(Math.max(nowMillis + 1, failures.retryAt(late)));
+        if (!transition.serving().isEmpty()) {
+            slot.setRetryClockMillis(Math.max(nowMillis + 1, failureRule.retryAt(overdue)));
         }
         progress.settle(slot, nowMillis, policy);
-        return counted ? Optional.of(late) : Optional.empty();
+        return counted ? Optional.of(overdue) : Optional.empty();
     }
 }

@@ -16,23 +16,23 @@ public final class SlotPriority {
     private SlotPriority() {}
 
     /** Returns the numbers of the slots that have not been started and can currently be updated, in priority order. */
-    public static List<Integer> ahead(ClusterState state, Service service, Rollout rollout) {
+    public static List<Integer> upcoming(ClusterState state, Service service, Rollout rollout) {
         RolloutDraft progress = new RolloutDraft(rollout);
         return SlotTransition.allOf(state, service)
                 .stream()
-                .filter(move -> move.dirty() && !progress.begun(move.number()))
-                .sorted(of(state, progress))
+                .filter(transition -> transition.isDirty() && !progress.started(transition.number()))
+                .sorted(comparator(state, progress))
                 .map(SlotTransition::number)
                 .toList();
     }
 
-    static Comparator<SlotTransition> of(ClusterState state, RolloutDraft progress) {
+    static Comparator<SlotTransition> comparator(ClusterState state, RolloutDraft progress) {
         return Comparator
-                .comparing((SlotTransition move) -> progress.of(move.number())
+                .comparing((SlotTransition transition) -> progress.find(transition.number())
                         .filter(slot -> !slot.getFailedTaskId().isEmpty())
                         .isPresent())
-                .thenComparing(SlotTransition::running)
-                .thenComparing(move -> move.serving().stream().noneMatch(task -> Eviction.due(state, task)))
+                .thenComparing(SlotTransition::isRunning)
+                .thenComparing(transition -> transition.serving().stream().noneMatch(task -> Eviction.isDue(state, task)))
                 .thenComparingInt(SlotTransition::number);
     }
 }

@@ -30,30 +30,30 @@ final class SlotTransition {
 
     private final ClusterState state;
     private final Slot slot;
-    private final List<Task> fresh = new ArrayList<>(1);
-    private final List<Task> old = new ArrayList<>(1);
+    private final List<Task> newTasks = new ArrayList<>(1);
+    private final List<Task> oldTasks = new ArrayList<>(1);
     private final List<Task> superfluous;
     private final Optional<Task> successor;
     private final List<Task> serving;
     private final boolean dirty;
     private final boolean running;
 
-    private SlotTransition(ClusterState state, CurrentSpec target, Slot slot, boolean rolling) {
+    private SlotTransition(ClusterState state, CurrentSpec target, Slot slot, boolean rolloutInProgress) {
         this.state = state;
         this.slot = slot;
-        List<Task> wanted = slot.wanted();
-        superfluous = wanted.size() < 2 ? List.of() : superfluous(state, target, wanted, rolling);
-        for (Task task : wanted) {
+        List<Task> desired = slot.desiredTasks();
+        superfluous = desired.size() < 2 ? List.of() : superfluous(state, target, desired, rolloutInProgress);
+        for (Task task : desired) {
             if (!superfluous.contains(task)) {
-                (target.clean(task) && (rolling || !evicts(target, wanted, task)) ? fresh : old).add(task);
+                (target.isUpToDate(task) && (rolloutInProgress || !isEvictionSuccessor(target, desired, task)) ? newTasks : oldTasks).add(task);
             }
         }
-        successor = fresh.stream().filter(task -> EffectiveTaskState.holds(state, task)).findFirst();
-        serving = old.isEmpty() ? List.of() : old.stream().filter(task -> EffectiveTaskState.serves(state, task)).toList();
-        dirty = (fresh.isEmpty() && old.isEmpty())
-                ? slot.last().filter(last -> !target.clean(last)).isPresent()
-                : !old.isEmpty();
-        running = wanted.stream().anyMatch(task -> TaskStates.running(task) && EffectiveTaskState.holds(state, task));
+        successor = newTasks.stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).findFirst();
+        serving = oldTasks.isEmpty() ? List.of() : oldTasks.stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)).toList();
+        dirty = (newTasks.isEmpty() && oldTasks.isEmpty())
+                ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
+                : !oldTasks.isEmpty();
+        running = desired.stream().anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
     }
 
     /** Returns the service's slots that can be updated, sorted by number. */
@@ -67,20 +67,20 @@ final class SlotTransition {
      * @param slots all existing slots of the service
      */
     static List<SlotTransition> allOf(ClusterState state, Service service, List<Slot> slots) {
-        return some(state, service, slots, true);
+        return select(state, service, slots, true);
     }
 
     /** Returns the slots that cannot be updated because they must wait for their node. */
-    static List<SlotTransition> waitingOf(ClusterState state, Service service, List<Slot> slots) {
-        return service.hasGlobal() ? some(state, service, slots, false) : List.of();
+    static List<SlotTransition> waitingForNode(ClusterState state, Service service, List<Slot> slots) {
+        return service.hasGlobal() ? select(state, service, slots, false) : List.of();
     }
 
-    private static List<SlotTransition> some(ClusterState state, Service service, List<Slot> slots, boolean movable) {
+    private static List<SlotTransition> select(ClusterState state, Service service, List<Slot> slots, boolean updatable) {
         CurrentSpec target = new CurrentSpec(state, service);
-        boolean rolling = state.rollout(service.getId()).filter(RolloutStates::underWay).isPresent();
+        boolean rolloutInProgress = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent();
         return slots.stream()
-                .filter(slot -> movable(state, target, slot) == movable)
-                .map(slot -> new SlotTransition(state, target, slot, rolling))
+                .filter(slot -> isUpdatable(state, target, slot) == updatable)
+                .map(slot -> new SlotTransition(state, target, slot, rolloutInProgress))
                 .toList();
     }
 
@@ -89,14 +89,14 @@ final class SlotTransition {
      * and does not block the rollout meanwhile. If the new task already has desired state RUNNING, the node only needs
      * to be ready.
      */
-    private static boolean movable(ClusterState state, CurrentSpec target, Slot slot) {
-        String bound = slot.tasks().getLast().getOnlyNodeId();
-        return bound.isEmpty() || state.node(bound)
+    private static boolean isUpdatable(ClusterState state, CurrentSpec target, Slot slot) {
+        String pinnedNodeId = slot.tasks().getLast().getOnlyNodeId();
+        return pinnedNodeId.isEmpty() || state.node(pinnedNodeId)
                 .filter(node -> node.getState() == NodeState.NODE_STATE_READY)
                 .filter(node -> node.getAvailability() == Node.Availability.ACTIVE
-                        || slot.wanted()
+                        || slot.desiredTasks()
                                 .stream()
-                                .anyMatch(task -> target.clean(task) && EffectiveTaskState.serves(state, task)))
+                                .anyMatch(task -> target.isUpToDate(task) && EffectiveTaskState.mayBeRunning(state, task)))
                 .isPresent();
     }
 
@@ -104,21 +104,21 @@ final class SlotTransition {
      * True if the task replaces an evicted task of the same revision. The new node may happen to satisfy the current
      * spec, but while no rollout is in progress the eviction must not count as an update.
      */
-    private boolean evicts(CurrentSpec target, List<Task> wanted, Task task) {
-        return wanted.stream()
-                .anyMatch(other -> other.getRevision() == task.getRevision() && !target.clean(other)
-                        && EffectiveTaskState.serves(state, other) && Eviction.due(state, other));
+    private boolean isEvictionSuccessor(CurrentSpec target, List<Task> desired, Task task) {
+        return desired.stream()
+                .anyMatch(other -> other.getRevision() == task.getRevision() && !target.isUpToDate(other)
+                        && EffectiveTaskState.mayBeRunning(state, other) && Eviction.isDue(state, other));
     }
 
-    private static List<Task> superfluous(ClusterState state, CurrentSpec target, List<Task> wanted,
-            boolean rolling) {
-        Optional<Task> told = wanted.stream()
-                .filter(task -> EffectiveTaskState.holds(state, task))
+    private static List<Task> superfluous(ClusterState state, CurrentSpec target, List<Task> desired,
+            boolean rolloutInProgress) {
+        Optional<Task> primary = desired.stream()
+                .filter(task -> EffectiveTaskState.holdsSlot(state, task))
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
-                .min(Comparator.comparing((Task task) -> !TaskStates.running(task)));
-        return told.isEmpty()
+                .min(Comparator.comparing((Task task) -> !TaskStates.isRunning(task)));
+        return primary.isEmpty()
                 ? List.of()
-                : wanted.stream().filter(task -> superfluous(state, target, told.get(), task, rolling)).toList();
+                : desired.stream().filter(task -> superfluous(state, target, primary.get(), task, rolloutInProgress)).toList();
     }
 
     /**
@@ -128,21 +128,21 @@ final class SlotTransition {
      * the same spec for an eviction; if a rollout replaces the slot anyway, that successor is kept only if it is
      * already running.
      */
-    private static boolean superfluous(ClusterState state, CurrentSpec target, Task told, Task other,
-            boolean rolling) {
-        if (other.getId().equals(told.getId())) {
+    private static boolean superfluous(ClusterState state, CurrentSpec target, Task primary, Task other,
+            boolean rolloutInProgress) {
+        if (other.getId().equals(primary.getId())) {
             return false;
         }
         boolean held = other.getDesired().getState() == TaskState.TASK_STATE_READY;
-        boolean later = other.getMeta().getCreatedVersion() > told.getMeta().getCreatedVersion()
-                || (TaskStates.running(told) && !TaskStates.running(other) && !target.clean(told));
-        boolean sameSpec = other.getRevision() == told.getRevision() || (target.clean(told) && target.clean(other));
-        boolean evicts = sameSpec && Eviction.due(state, told)
-                && (!rolling || target.clean(told) || TaskStates.running(other));
-        if (!(held || later) || evicts) {
+        boolean isNewer = other.getMeta().getCreatedVersion() > primary.getMeta().getCreatedVersion()
+                || (TaskStates.isRunning(primary) && !TaskStates.isRunning(other) && !target.isUpToDate(primary));
+        boolean sameSpec = other.getRevision() == primary.getRevision() || (target.isUpToDate(primary) && target.isUpToDate(other));
+        boolean forEviction = sameSpec && Eviction.isDue(state, primary)
+                && (!rolloutInProgress || target.isUpToDate(primary) || TaskStates.isRunning(other));
+        if (!(held || isNewer) || forEviction) {
             return false;
         }
-        return target.clean(told) || !target.clean(other);
+        return target.isUpToDate(primary) || !target.isUpToDate(other);
     }
 
     int number() {
@@ -154,8 +154,8 @@ final class SlotTransition {
     }
 
     /** Returns the desired tasks of other revisions. */
-    List<Task> old() {
-        return old;
+    List<Task> oldTasks() {
+        return oldTasks;
     }
 
     /**
@@ -169,7 +169,7 @@ final class SlotTransition {
     /**
      * True if the slot is not on the current revision yet. A permanently terminated slot is judged by its last task.
      */
-    boolean dirty() {
+    boolean isDirty() {
         return dirty;
     }
 
@@ -182,8 +182,8 @@ final class SlotTransition {
      * Returns the new tasks that terminated while still desired. Each is returned in one round only, because the
      * restart planner then shuts it down.
      */
-    List<Task> endedSuccessors() {
-        return fresh.isEmpty() ? List.of() : fresh.stream().filter(TaskStates::ended).toList();
+    List<Task> terminatedSuccessors() {
+        return newTasks.isEmpty() ? List.of() : newTasks.stream().filter(TaskStates::isTerminal).toList();
     }
 
     /** Returns the old tasks that may be serving. */
@@ -192,12 +192,12 @@ final class SlotTransition {
     }
 
     /** True if all old tasks are lost, so it is unknown whether any of them still runs. */
-    boolean lost() {
-        return old.stream().allMatch(task -> EffectiveTaskState.lost(state, task));
+    boolean isLost() {
+        return oldTasks.stream().allMatch(task -> EffectiveTaskState.isLost(state, task));
     }
 
     /** True if a task of the slot is observed running. */
-    boolean running() {
+    boolean isRunning() {
         return running;
     }
 
@@ -209,7 +209,7 @@ final class SlotTransition {
     }
 
     /** True if the new task has desired state RUNNING while an old task serves. */
-    boolean runsBeside() {
+    boolean runsAlongside() {
         return !serving.isEmpty() && successor
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .isPresent();
@@ -217,13 +217,13 @@ final class SlotTransition {
 
     /** True if the slot is on the current revision and its task is waiting for a restart delay. */
     boolean waitsForRestart() {
-        return old.isEmpty() && successor.filter(
+        return oldTasks.isEmpty() && successor.filter(
                 task -> task.hasRestart() && task.getDesired().getState() == TaskState.TASK_STATE_READY).isPresent();
     }
 
     /** True if the new task waits for its image's registry while the old task serves, which causes no disruption. */
     boolean waitsForRegistry() {
-        return !serving.isEmpty() && successor.filter(EffectiveTaskState::waitsForRegistry).isPresent();
+        return !serving.isEmpty() && successor.filter(EffectiveTaskState::isWaitingForRegistry).isPresent();
     }
 
     /**
@@ -232,7 +232,7 @@ final class SlotTransition {
      */
     long graceMillis() {
         boolean stops = !serving.isEmpty() || slot.tasks().stream().anyMatch(task -> HeldStops.isHeld(state, task));
-        long held = stops ? state.service(slot.id().serviceId()).map(HeldStops::longestMillis).orElse(0L) : 0;
+        long held = stops ? state.service(slot.id().serviceId()).map(HeldStops::maxStopDelayMillis).orElse(0L) : 0;
         return held + serving.stream()
                 .mapToLong(task -> state.revision(task.getServiceId(), task.getRevision())
                         .map(revision -> revision.getTask().getContainer())
@@ -244,26 +244,26 @@ final class SlotTransition {
     }
 
     /** True if the slot has no desired task and will not be restarted, so there is nothing to wait for. */
-    boolean endedForGood() {
-        return slot.wanted().isEmpty();
+    boolean isPermanentlyTerminated() {
+        return slot.desiredTasks().isEmpty();
     }
 
     /**
      * True if the old task can be asked to stop: the new task is prepared and no other task of the slot is still
      * stopping, so the new task can start as soon as the old one has terminated.
      */
-    boolean readyToSwap() {
-        return successor.filter(task -> !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_READY))
-                .isPresent() && alone();
+    boolean isReadyToSwap() {
+        return successor.filter(task -> !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY))
+                .isPresent() && hasNoLeftoverTasks();
     }
 
     /** True if the new task can be started alongside the old one without more than these two tasks being active. */
-    boolean readyToRunBeside() {
-        return serving.size() < 2 && alone();
+    boolean canStartAlongside() {
+        return serving.size() < 2 && hasNoLeftoverTasks();
     }
 
     /** True if no task of the slot is stopping or about to be stopped. */
-    private boolean alone() {
-        return superfluous.isEmpty() && slot.nothingStops(state);
+    private boolean hasNoLeftoverTasks() {
+        return superfluous.isEmpty() && slot.hasNoStoppingTasks(state);
     }
 }

@@ -21,7 +21,7 @@ public record Stage(int slots, PauseCause cause) {
      *
      * @param total the number of slots of the service, to which percentages refer
      */
-    public static List<Stage> ahead(RolloutOrBuilder rollout, UpdateConfig policy, int total) {
+    public static List<Stage> upcoming(RolloutOrBuilder rollout, UpdateConfig policy, int total) {
         List<Stage> stages = new ArrayList<>();
         if (!rollout.getPromoted()) {
             if (policy.hasCanary()) {

@@ -24,8 +24,8 @@ final class Stages {
     }
 
     /** Returns how many more slots may start before the next stage. */
-    long left(RolloutDraft progress) {
-        return next(progress.rollout()).map(stage -> Math.max(0L, (long) stage.slots() - progress.begun()))
+    long slotsUntilNextStage(RolloutDraft progress) {
+        return nextStage(progress.rollout()).map(stage -> Math.max(0L, (long) stage.slots() - progress.started()))
                 .orElse(Long.MAX_VALUE);
     }
 
@@ -35,24 +35,24 @@ final class Stages {
      *
      * @return the time of the next check, if the stage is being monitored until then
      */
-    OptionalLong pauseOrPass(ClusterState state, List<SlotTransition> moves, RolloutDraft progress) {
+    OptionalLong pauseOrPass(ClusterState state, List<SlotTransition> transitions, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
-        Optional<Stage> stage = next(rollout);
-        boolean reached = stage.filter(next -> progress.begun() >= next.slots()).isPresent()
-                && moves.stream().noneMatch(move -> progress.inWork(move.number()))
-                && moves.stream().anyMatch(SlotTransition::dirty);
+        Optional<Stage> stage = nextStage(rollout);
+        boolean reached = stage.filter(next -> progress.started() >= next.slots()).isPresent()
+                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
+                && transitions.stream().anyMatch(SlotTransition::isDirty);
         if (!reached) {
             // A canary that is being monitored may have grown because the service was scaled up.
             rollout.clearCanaryUntilClockMillis();
             return OptionalLong.empty();
         }
-        long watchedUntil = progress.lastSettledMillis() + policy.monitorMillis();
-        if (nowMillis < watchedUntil) {
-            return OptionalLong.of(watchedUntil);
+        long monitoredUntil = progress.lastSettledMillis() + policy.monitorMillis();
+        if (nowMillis < monitoredUntil) {
+            return OptionalLong.of(monitoredUntil);
         }
         PauseCause cause = stage.get().cause();
         if (cause != PauseCause.PAUSE_CAUSE_CANARY || policy.canaryWaitMillis() == 0) {
-            RolloutTransitions.pause(rollout, cause, words(cause, progress.begun(), rollout.getSlotsTotal()),
+            RolloutTransitions.pause(rollout, cause, pauseMessage(cause, progress.started(), rollout.getSlotsTotal()),
                     StateTime.wallTime(state, nowMillis));
             return OptionalLong.empty();
         }
@@ -61,8 +61,8 @@ final class Stages {
             rollout.setCanaryUntilClockMillis(until);
             return OptionalLong.of(until);
         }
-        pass(rollout, progress.begun());
-        progress.gotOn(nowMillis, policy);
+        pass(rollout, progress.started());
+        progress.recordProgress(nowMillis, policy);
         return OptionalLong.empty();
     }
 
@@ -74,12 +74,12 @@ final class Stages {
         }
     }
 
-    private Optional<Stage> next(Rollout.Builder rollout) {
-        return Stage.ahead(rollout, policy.config(), policy.slots()).stream().findFirst();
+    private Optional<Stage> nextStage(Rollout.Builder rollout) {
+        return Stage.upcoming(rollout, policy.config(), policy.slots()).stream().findFirst();
     }
 
-    private static String words(PauseCause cause, int begun, int total) {
-        String done = begun + " of " + total + " tasks";
+    private static String pauseMessage(PauseCause cause, int started, int total) {
+        String done = started + " of " + total + " tasks";
         return switch (cause) {
             case PAUSE_CAUSE_CANARY -> "after its canary of " + done + ": promote, resume or abort it";
             case PAUSE_CAUSE_STEP -> "after the steps asked for, " + done;

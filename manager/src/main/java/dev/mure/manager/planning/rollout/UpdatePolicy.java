@@ -16,7 +16,7 @@ import dev.mure.v1.UpdateConfig;
  */
 public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
 
-    private static final long DEFAULT_PROGRESS_MILLIS = 10 * 60_000;
+    private static final long DEFAULT_PROGRESS_DEADLINE_MILLIS = 10 * 60_000;
 
     public static UpdatePolicy of(Service service, UpdateConfig config, int slots) {
         return new UpdatePolicy(config, slots,
@@ -37,13 +37,13 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
     }
 
     /** Returns how long the rollout keeps monitoring after a slot has settled before it may complete. */
-    long watchMillis() {
+    long finalMonitorMillis() {
         return delayMillis() >= monitorMillis() ? delayMillis() + 1_000 : monitorMillis();
     }
 
     /** Returns the maximum time that a new task must run before it counts as healthy. */
     long minHealthyMillis() {
-        return MinHealthy.mostMillis(config);
+        return MinHealthy.maxMillis(config);
     }
 
     long startDeadlineMillis() {
@@ -52,7 +52,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
 
     /** Returns the configured progress deadline, but at least the time that a single slot may take. */
     long progressDeadlineMillis() {
-        return Math.max(orDefault(config.getProgressDeadline(), DEFAULT_PROGRESS_MILLIS),
+        return Math.max(orDefault(config.getProgressDeadline(), DEFAULT_PROGRESS_DEADLINE_MILLIS),
                 startDeadlineMillis() + minHealthyMillis());
     }
 
@@ -72,8 +72,8 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
      * True if the share of failed slots is strictly greater than the maximum ratio. Compares in single precision, like
      * the config value.
      */
-    boolean tooMany(int failed, int slotsToMove) {
-        return (float) failed / Math.max(1, slotsToMove) > config.getMaxFailureRatio();
+    boolean exceedsFailureRatio(int failed, int slotsToUpdate) {
+        return (float) failed / Math.max(1, slotsToUpdate) > config.getMaxFailureRatio();
     }
 
     /** True for stop-first updates, in which new tasks are prepared before their slots get a lane. */
@@ -89,8 +89,8 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return StateTime.millis(config.getCanaryWait());
     }
 
-    private static long orDefault(Duration duration, long otherwise) {
+    private static long orDefault(Duration duration, long defaultMillis) {
         long millis = StateTime.millis(duration);
-        return millis > 0 ? millis : otherwise;
+        return millis > 0 ? millis : defaultMillis;
     }
 }

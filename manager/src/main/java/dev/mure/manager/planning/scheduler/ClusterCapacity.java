@@ -29,52 +29,52 @@ public final class ClusterCapacity {
      *
      * @param old the task that keeps its node, ports and reservations meanwhile
      */
-    public static Optional<String> missingBeside(ClusterState state, Service service, Revision revision, Task old) {
-        Optional<Task> successor = placedAfter(state, old);
-        TaskRequirements wanted = TaskRequirements.of(state, Optional.of(service), revision,
+    public static Optional<String> startFirstBlocker(ClusterState state, Service service, Revision revision, Task old) {
+        Optional<Task> successor = placedSuccessor(state, old);
+        TaskRequirements fullRequirements = TaskRequirements.of(state, Optional.of(service), revision,
                 successor.map(Task::getNodeId).orElse(old.getOnlyNodeId()), old.getNodeId());
-        TaskRequirements needs = successor.isPresent() ? wanted.withoutNetworks() : wanted;
-        PlacementFailures obstacles = new PlacementFailures();
+        TaskRequirements requirements = successor.isPresent() ? fullRequirements.withoutNetworks() : fullRequirements;
+        PlacementFailures failures = new PlacementFailures();
         for (Node node : candidates(state)) {
-            if (!needs.allows(node)) {
+            if (!requirements.allows(node)) {
                 continue;
             }
-            NodeCapacity room = besideOthersOfItsSlot(state, node, old);
-            successor.ifPresent(task -> room.leaveOut(state.demandOf(task)));
-            Optional<PlacementFailure> obstacle = room.obstacle(needs, ResourceDemand.NONE);
-            if (obstacle.isEmpty()) {
+            NodeCapacity capacity = capacityWithOverlap(state, node, old);
+            successor.ifPresent(task -> capacity.exclude(state.demandOf(task)));
+            Optional<PlacementFailure> failure = capacity.findFailure(requirements, ResourceDemand.NONE);
+            if (failure.isEmpty()) {
                 return Optional.empty();
             }
-            obstacles.add(obstacle.get());
+            failures.add(failure.get());
         }
-        return Optional.of(obstacles.reasons());
+        return Optional.of(failures.reasons());
     }
 
     /**
      * True if a placed task can run on its node alongside the other tasks of its slot. It may have been placed on the
      * assumption that it takes over their resources.
      */
-    public static boolean hasRoomBeside(ClusterState state, Task placed) {
+    public static boolean fitsAlongside(ClusterState state, Task placed) {
         ResourceDemand demand = state.demandOf(placed);
         return demand.equals(ResourceDemand.NONE) || state.node(placed.getNodeId()).map(node -> {
-            NodeCapacity room = besideOthersOfItsSlot(state, node, placed);
-            room.leaveOut(demand);
-            return room.fits(demand);
+            NodeCapacity capacity = capacityWithOverlap(state, node, placed);
+            capacity.exclude(demand);
+            return capacity.fits(demand);
         }).orElse(true);
     }
 
-    private static NodeCapacity besideOthersOfItsSlot(ClusterState state, Node node, Task task) {
+    private static NodeCapacity capacityWithOverlap(ClusterState state, Node node, Task task) {
         SharedSlot slot = new SharedSlot(task.getServiceId(), task.getSlot());
         return NodeCapacity.of(state, node, shared -> shared.equals(slot)
-                || SlotOverlap.sideBySide(state, shared.serviceId(), shared.slot()));
+                || SlotOverlap.mayOverlap(state, shared.serviceId(), shared.slot()));
     }
 
-    private static Optional<Task> placedAfter(ClusterState state, Task old) {
+    private static Optional<Task> placedSuccessor(ClusterState state, Task old) {
         return state.tasksOfSlot(old.getServiceId(), old.getSlot())
                 .stream()
                 .dropWhile(task -> !task.getId().equals(old.getId()))
                 .skip(1)
-                .filter(TaskStates::live)
+                .filter(TaskStates::isLive)
                 .reduce((older, newer) -> newer);
     }
 }

@@ -22,22 +22,22 @@ import java.util.Set;
  */
 public final class FailingNodes {
 
-    private static final int FAILURES = 5;
-    private static final long WITHIN_MILLIS = 5 * 60_000;
+    private static final int FAILURE_THRESHOLD = 5;
+    private static final long WINDOW_MILLIS = 5 * 60_000;
 
     private FailingNodes() {}
 
     /** Returns the ids of the failing nodes. */
     public static Set<String> of(ClusterState state, String serviceId, long revision, long nowMillis) {
         Map<Integer, List<Task>> failedBySlot = new HashMap<>();
-        long login = RestartDelay.loginVersion(state, serviceId, revision);
+        long loginVersion = RestartDelay.loginVersion(state, serviceId, revision);
         for (Task task : state.tasksOfService(serviceId)) {
             // An image failure under an earlier registry login is no evidence against the node.
             boolean outdated = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE
-                    && task.getStatus().getVersion() < login;
-            if (task.getRevision() == revision && failed(task) && !outdated
-                    && nowMillis - task.getStatus().getClockMillis() < WITHIN_MILLIS) {
-                failedBySlot.computeIfAbsent(task.getSlot(), none -> new ArrayList<>()).add(task);
+                    && task.getStatus().getVersion() < loginVersion;
+            if (task.getRevision() == revision && hasFailed(task) && !outdated
+                    && nowMillis - task.getStatus().getClockMillis() < WINDOW_MILLIS) {
+                failedBySlot.computeIfAbsent(task.getSlot(), key -> new ArrayList<>()).add(task);
             }
         }
         Map<String, Integer> failures = new HashMap<>();
@@ -45,14 +45,14 @@ public final class FailingNodes {
             Set<String> nodes = new HashSet<>();
             slot.forEach(task -> nodes.add(task.getNodeId()));
             slot.forEach(task -> failures.merge(task.getNodeId(), 1, Integer::sum));
-            int before = slot.getLast().getRestart().getInARow() + 1 - slot.size();
-            if (nodes.size() == 1 && before > 0) {
-                failures.merge(slot.getLast().getNodeId(), before, Integer::sum);
+            int prunedFailures = slot.getLast().getRestart().getInARow() + 1 - slot.size();
+            if (nodes.size() == 1 && prunedFailures > 0) {
+                failures.merge(slot.getLast().getNodeId(), prunedFailures, Integer::sum);
             }
         }
         Set<String> failing = new HashSet<>();
         failures.forEach((node, count) -> {
-            if (count >= FAILURES) {
+            if (count >= FAILURE_THRESHOLD) {
                 failing.add(node);
             }
         });
@@ -60,7 +60,7 @@ public final class FailingNodes {
     }
 
     /** True if the task failed on its own, before or after it started running. */
-    public static boolean failed(Task task) {
+    public static boolean hasFailed(Task task) {
         return switch (task.getStatus().getState()) {
             case TASK_STATE_FAILED, TASK_STATE_REJECTED -> true;
             default -> false;

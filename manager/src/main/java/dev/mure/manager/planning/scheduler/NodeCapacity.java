@@ -37,12 +37,12 @@ public final class NodeCapacity {
     private final Node node;
     private final NodeLoad load;
     /** The address allocators by network id, created lazily. */
-    private final Map<String, TaskAddressAllocator> addresses = new HashMap<>();
+    private final Map<String, TaskAddressAllocator> addressAllocators = new HashMap<>();
     private final Map<HostPort, Integer> uncountedHolders = new HashMap<>();
-    private final Set<HostPort> justTaken = new HashSet<>();
+    private final Set<HostPort> reservedPorts = new HashSet<>();
     /** Corrections to the free amounts that the node's load implies; negative where tasks were just placed. */
-    private final Map<CountedResource, Long> uncounted = new HashMap<>();
-    private final Set<String> namesJustTaken = new HashSet<>();
+    private final Map<CountedResource, Long> countAdjustments = new HashMap<>();
+    private final Set<String> reservedNames = new HashSet<>();
     private long nanoCpus;
     private long memoryBytes;
 
@@ -55,30 +55,30 @@ public final class NodeCapacity {
     }
 
     public static NodeCapacity of(ClusterState state, Node node) {
-        return of(state, node, slot -> SlotOverlap.sideBySide(state, slot.serviceId(), slot.slot()));
+        return of(state, node, slot -> SlotOverlap.mayOverlap(state, slot.serviceId(), slot.slot()));
     }
 
-    static NodeCapacity of(ClusterState state, Node node, Predicate<SharedSlot> sideBySide) {
-        NodeCapacity room = new NodeCapacity(state, node);
-        for (SharedSlot slot : room.load.sharedSlots()) {
-            if (!sideBySide.test(slot)) {
-                room.countOnce(slot);
+    static NodeCapacity of(ClusterState state, Node node, Predicate<SharedSlot> overlaps) {
+        NodeCapacity capacity = new NodeCapacity(state, node);
+        for (SharedSlot slot : capacity.load.sharedSlots()) {
+            if (!overlaps.test(slot)) {
+                capacity.countPeakOnly(slot);
             }
         }
-        return room;
+        return capacity;
     }
 
-    private void countOnce(SharedSlot slot) {
-        List<Task> here = state.tasksOfSlot(slot.serviceId(), slot.slot())
+    private void countPeakOnly(SharedSlot slot) {
+        List<Task> tasksOnNode = state.tasksOfSlot(slot.serviceId(), slot.slot())
                 .stream()
-                .filter(task -> TaskStates.occupies(task) && task.getNodeId().equals(node.getId()))
+                .filter(task -> TaskStates.occupiesNode(task) && task.getNodeId().equals(node.getId()))
                 .toList();
-        here.forEach(task -> leaveOut(state.demandOf(task)));
-        ResourceDemand atOnce = SlotOverlap.atOnce(state, here);
-        nanoCpus -= atOnce.nanoCpus();
-        memoryBytes -= atOnce.memoryBytes();
-        atOnce.ports().forEach(port -> uncountedHolders.merge(port, -1, Integer::sum));
-        count(atOnce, -1);
+        tasksOnNode.forEach(task -> exclude(state.demandOf(task)));
+        ResourceDemand peak = SlotOverlap.peakDemand(state, tasksOnNode);
+        nanoCpus -= peak.nanoCpus();
+        memoryBytes -= peak.memoryBytes();
+        peak.ports().forEach(port -> uncountedHolders.merge(port, -1, Integer::sum));
+        adjustCounts(peak, -1);
     }
 
     public Node node() {
@@ -90,104 +90,104 @@ public final class NodeCapacity {
      *
      * @param takenOver the resources that the task inherits from tasks of its slot that terminate before it starts
      */
-    public Optional<PlacementFailure> obstacle(TaskRequirements needs, ResourceDemand takenOver) {
-        if (!takesTasks()) {
+    public Optional<PlacementFailure> findFailure(TaskRequirements requirements, ResourceDemand takenOver) {
+        if (!acceptsTasks()) {
             return Optional.of(PlacementFailure.NOT_AVAILABLE);
         }
-        if (!hasResources(needs, takenOver)) {
+        if (!hasResources(requirements, takenOver)) {
             return Optional.of(PlacementFailure.RESOURCES);
         }
-        Optional<PlacementFailure> lasting = lastingObstacle(needs);
-        if (lasting.isPresent()) {
-            return lasting;
+        Optional<PlacementFailure> permanent = findPermanentFailure(requirements);
+        if (permanent.isPresent()) {
+            return permanent;
         }
-        if (!hasPorts(needs, takenOver)) {
+        if (!hasPorts(requirements, takenOver)) {
             return Optional.of(PlacementFailure.HOST_PORT);
         }
-        if (!hasAll(needs.demand(), takenOver, true)) {
+        if (!hasCountedResources(requirements.demand(), takenOver, true)) {
             return Optional.of(PlacementFailure.MAX_REPLICAS);
         }
-        return hasAddresses(needs) ? Optional.empty() : Optional.of(PlacementFailure.ADDRESS);
+        return hasAddresses(requirements) ? Optional.empty() : Optional.of(PlacementFailure.ADDRESS);
     }
 
     /**
      * True if the node could accept such tasks if it were empty. Covers the checks of {@link #findFailure} that placing
      * tasks does not affect.
      */
-    public boolean suits(TaskRequirements needs) {
-        return takesTasks() && lastingObstacle(needs).isEmpty();
+    public boolean isSuitable(TaskRequirements requirements) {
+        return acceptsTasks() && findPermanentFailure(requirements).isEmpty();
     }
 
     /** Returns the reason why the node would reject such tasks even if it were active and empty. */
-    public Optional<PlacementFailure> lastingObstacle(TaskRequirements needs) {
-        if (!needs.constraints().metBy(node)) {
+    public Optional<PlacementFailure> findPermanentFailure(TaskRequirements requirements) {
+        if (!requirements.constraints().isMetBy(node)) {
             return Optional.of(PlacementFailure.CONSTRAINTS);
         }
-        if (!needs.platforms().metBy(node)) {
+        if (!requirements.platforms().isMetBy(node)) {
             return Optional.of(PlacementFailure.PLATFORM);
         }
-        return AgentCompatibility.obstacle(node.getDescription(), needs.newFields())
-                .or(() -> needs.reached() && node.getDescription().getTrafficAddress().isEmpty()
+        return AgentCompatibility.check(node.getDescription(), requirements.newFields())
+                .or(() -> requirements.needsIngress() && node.getDescription().getTrafficAddress().isEmpty()
                         ? Optional.of(PlacementFailure.OLDER_AGENT)
                         : Optional.empty())
-                .or(() -> hindrances(needs).map(RequiredNetwork.Hindrance::obstacle).findFirst());
+                .or(() -> permanentNetworkProblems(requirements).map(RequiredNetwork.Problem::failure).findFirst());
     }
 
-    private Stream<RequiredNetwork.Hindrance> hindrances(TaskRequirements needs) {
-        return needs.networks().stream().flatMap(network -> network.on(node).stream());
+    private Stream<RequiredNetwork.Problem> permanentNetworkProblems(TaskRequirements requirements) {
+        return requirements.networks().stream().flatMap(network -> network.check(node).stream());
     }
 
     /** Describes the problems that the task's networks have on this node. */
-    public List<String> networkTroubles(TaskRequirements needs) {
-        List<String> lasting = hindrances(needs).map(RequiredNetwork.Hindrance::words).distinct().toList();
-        return lasting.isEmpty()
-                ? needs.networks()
+    public List<String> describeNetworkProblems(TaskRequirements requirements) {
+        List<String> permanent = permanentNetworkProblems(requirements).map(RequiredNetwork.Problem::description).distinct().toList();
+        return permanent.isEmpty()
+                ? requirements.networks()
                         .stream()
-                        .filter(network -> !addressesIn(network).anyFree(false))
+                        .filter(network -> !allocatorFor(network).hasFreeAddress(false))
                         .map(network -> "network " + network.name() + " has no address left")
                         .toList()
-                : lasting;
+                : permanent;
     }
 
     /** True if the task fits. Covers the checks of {@link #findFailure} that {@link #isSuitable} omits. */
-    public boolean hasRoom(TaskRequirements needs, ResourceDemand takenOver) {
-        return hasResources(needs, takenOver) && hasPorts(needs, takenOver) && hasAll(needs.demand(), takenOver, true)
-                && hasAddresses(needs);
+    public boolean hasCapacity(TaskRequirements requirements, ResourceDemand takenOver) {
+        return hasResources(requirements, takenOver) && hasPorts(requirements, takenOver) && hasCountedResources(requirements.demand(), takenOver, true)
+                && hasAddresses(requirements);
     }
 
-    private boolean hasAddresses(TaskRequirements needs) {
-        for (RequiredNetwork network : needs.networks()) {
-            if (!addressesIn(network).anyFree(needs.homeNodeId().equals(node.getId()))) {
+    private boolean hasAddresses(TaskRequirements requirements) {
+        for (RequiredNetwork network : requirements.networks()) {
+            if (!allocatorFor(network).hasFreeAddress(requirements.predecessorNodeId().equals(node.getId()))) {
                 return false;
             }
         }
         return true;
     }
 
-    private TaskAddressAllocator addressesIn(RequiredNetwork network) {
-        return addresses.computeIfAbsent(network.id(), _ -> new TaskAddressAllocator(state, node, network));
+    private TaskAddressAllocator allocatorFor(RequiredNetwork network) {
+        return addressAllocators.computeIfAbsent(network.id(), _ -> new TaskAddressAllocator(state, node, network));
     }
 
     /** Returns the resources of which the node has too little for the task; see {@link #findFailure}. */
-    public List<ResourceShortage> shortages(TaskRequirements needs, ResourceDemand takenOver) {
+    public List<ResourceShortage> shortages(TaskRequirements requirements, ResourceDemand takenOver) {
         List<ResourceShortage> shortages = new ArrayList<>();
-        if (!suffices(nanoCpus, needs.demand().nanoCpus() - takenOver.nanoCpus())) {
-            shortages.add(new ResourceShortage(ResourceShortage.Resource.CPUS, needs.demand().nanoCpus(), nanoCpus));
+        if (!suffices(nanoCpus, requirements.demand().nanoCpus() - takenOver.nanoCpus())) {
+            shortages.add(new ResourceShortage(ResourceShortage.Resource.CPUS, requirements.demand().nanoCpus(), nanoCpus));
         }
-        if (!suffices(memoryBytes, needs.demand().memoryBytes() - takenOver.memoryBytes())) {
-            shortages.add(new ResourceShortage(ResourceShortage.Resource.MEMORY, needs.demand().memoryBytes(), memoryBytes));
+        if (!suffices(memoryBytes, requirements.demand().memoryBytes() - takenOver.memoryBytes())) {
+            shortages.add(new ResourceShortage(ResourceShortage.Resource.MEMORY, requirements.demand().memoryBytes(), memoryBytes));
         }
-        needs.demand().counted().forEach((what, wanted) -> {
-            if (!what.isPlace() && !suffices(left(what), wanted - takenOver.counted().getOrDefault(what, 0L))) {
-                shortages.add(new ResourceShortage(ResourceShortage.Resource.GENERIC, what.name(), wanted, left(what)));
+        requirements.demand().counted().forEach((resource, required) -> {
+            if (!resource.isReplicaLimit() && !suffices(available(resource), required - takenOver.counted().getOrDefault(resource, 0L))) {
+                shortages.add(new ResourceShortage(ResourceShortage.Resource.GENERIC, resource.name(), required, available(resource)));
             }
         });
         return shortages;
     }
 
-    private long left(CountedResource what) {
-        long all = what.isPlace() ? what.perNode() : declared(what.name()).mapToLong(NodeCapacity::amount).sum();
-        return all - load.counted(what) + uncounted.getOrDefault(what, 0L);
+    private long available(CountedResource resource) {
+        long total = resource.isReplicaLimit() ? resource.perNode() : declared(resource.name()).mapToLong(NodeCapacity::amount).sum();
+        return total - load.counted(resource) + countAdjustments.getOrDefault(resource, 0L);
     }
 
     private Stream<GenericResource> declared(String kind) {
@@ -200,34 +200,34 @@ public final class NodeCapacity {
         return resource.hasNamedResourceSpec() ? 1 : resource.getDiscreteResourceSpec().getValue();
     }
 
-    private boolean hasAll(ResourceDemand demand, ResourceDemand takenOver, boolean places) {
-        for (Map.Entry<CountedResource, Long> wanted : demand.counted().entrySet()) {
-            CountedResource what = wanted.getKey();
-            if (what.isPlace() == places
-                    && !suffices(left(what), wanted.getValue() - takenOver.counted().getOrDefault(what, 0L))) {
+    private boolean hasCountedResources(ResourceDemand demand, ResourceDemand takenOver, boolean replicaLimits) {
+        for (Map.Entry<CountedResource, Long> required : demand.counted().entrySet()) {
+            CountedResource resource = required.getKey();
+            if (resource.isReplicaLimit() == replicaLimits
+                    && !suffices(available(resource), required.getValue() - takenOver.counted().getOrDefault(resource, 0L))) {
                 return false;
             }
         }
         return true;
     }
 
-    private void count(ResourceDemand demand, int times) {
-        demand.counted().forEach((what, count) -> uncounted.merge(what, times * count, Long::sum));
+    private void adjustCounts(ResourceDemand demand, int sign) {
+        demand.counted().forEach((resource, count) -> countAdjustments.merge(resource, sign * count, Long::sum));
     }
 
-    private boolean takesTasks() {
+    private boolean acceptsTasks() {
         return node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
                 && node.getAvailability() == Node.Availability.ACTIVE;
     }
 
-    private boolean hasResources(TaskRequirements needs, ResourceDemand takenOver) {
-        return suffices(nanoCpus, needs.demand().nanoCpus() - takenOver.nanoCpus())
-                && suffices(memoryBytes, needs.demand().memoryBytes() - takenOver.memoryBytes())
-                && hasAll(needs.demand(), takenOver, false);
+    private boolean hasResources(TaskRequirements requirements, ResourceDemand takenOver) {
+        return suffices(nanoCpus, requirements.demand().nanoCpus() - takenOver.nanoCpus())
+                && suffices(memoryBytes, requirements.demand().memoryBytes() - takenOver.memoryBytes())
+                && hasCountedResources(requirements.demand(), takenOver, false);
     }
 
-    private boolean hasPorts(TaskRequirements needs, ResourceDemand takenOver) {
-        for (HostPort port : needs.demand().ports()) {
+    private boolean hasPorts(TaskRequirements requirements, ResourceDemand takenOver) {
+        for (HostPort port : requirements.demand().ports()) {
             if (isHeld(port, takenOver)) {
                 return false;
             }
@@ -239,42 +239,42 @@ public final class NodeCapacity {
     boolean fits(ResourceDemand demand) {
         return suffices(nanoCpus, demand.nanoCpus()) && suffices(memoryBytes, demand.memoryBytes())
                 && demand.ports().stream().noneMatch(port -> isHeld(port, ResourceDemand.NONE))
-                && hasAll(demand, ResourceDemand.NONE, true) && hasAll(demand, ResourceDemand.NONE, false);
+                && hasCountedResources(demand, ResourceDemand.NONE, true) && hasCountedResources(demand, ResourceDemand.NONE, false);
     }
 
     /** Reserves capacity for a task, and returns the addresses allocated to it. */
-    public List<NetworkAddress> take(TaskRequirements needs, ResourceDemand takenOver) {
-        nanoCpus -= Math.max(0, needs.demand().nanoCpus() - takenOver.nanoCpus());
-        memoryBytes -= Math.max(0, needs.demand().memoryBytes() - takenOver.memoryBytes());
-        justTaken.addAll(needs.demand().ports());
-        needs.demand().counted().forEach((what, count) -> uncounted.merge(what,
-                -Math.max(0, count - takenOver.counted().getOrDefault(what, 0L)), Long::sum));
-        return needs.networks().stream().map(network -> addressesIn(network).next()).toList();
+    public List<NetworkAddress> reserve(TaskRequirements requirements, ResourceDemand takenOver) {
+        nanoCpus -= Math.max(0, requirements.demand().nanoCpus() - takenOver.nanoCpus());
+        memoryBytes -= Math.max(0, requirements.demand().memoryBytes() - takenOver.memoryBytes());
+        reservedPorts.addAll(requirements.demand().ports());
+        requirements.demand().counted().forEach((resource, count) -> countAdjustments.merge(resource,
+                -Math.max(0, count - takenOver.counted().getOrDefault(resource, 0L)), Long::sum));
+        return requirements.networks().stream().map(network -> allocatorFor(network).allocate()).toList();
     }
 
     /** Excludes the demand of a task on this node from the node's load. */
-    void leaveOut(ResourceDemand demand) {
+    void exclude(ResourceDemand demand) {
         nanoCpus += demand.nanoCpus();
         memoryBytes += demand.memoryBytes();
         demand.ports().forEach(port -> uncountedHolders.merge(port, 1, Integer::sum));
-        count(demand, 1);
+        adjustCounts(demand, 1);
     }
 
     /**
      * Assigns generic resources to a task that is placed on this node. For named resources, specific instances are
      * picked.
      */
-    List<GenericResource> give(Task task, TaskRequirements needs) {
-        List<GenericResource> given = new ArrayList<>();
-        needs.demand().counted().forEach((what, count) -> {
-            if (!what.isPlace()) {
-                given.addAll(give(task, what.name(), count));
+    List<GenericResource> assignGenericResources(Task task, TaskRequirements requirements) {
+        List<GenericResource> assigned = new ArrayList<>();
+        requirements.demand().counted().forEach((resource, count) -> {
+            if (!resource.isReplicaLimit()) {
+                assigned.addAll(assignGenericResources(task, resource.name(), count));
             }
         });
-        return given;
+        return assigned;
     }
 
-    private List<GenericResource> give(Task task, String kind, long count) {
+    private List<GenericResource> assignGenericResources(Task task, String kind, long count) {
         List<GenericResource> named = declared(kind).filter(GenericResource::hasNamedResourceSpec).toList();
         if (named.isEmpty()) {
             return List.of(GenericResource.newBuilder()
@@ -284,30 +284,30 @@ public final class NodeCapacity {
         // Ignore tasks of the same slot: they terminate before this task starts, or it would not have fit.
         Set<GenericResource> held = state.tasksOnNode(node.getId())
                 .stream()
-                .filter(other -> TaskStates.occupies(other) && !isOfSlot(other, task))
+                .filter(other -> TaskStates.occupiesNode(other) && !inSameSlot(other, task))
                 .flatMap(other -> other.getGenericResourcesList().stream())
                 .collect(Collectors.toSet());
         List<GenericResource> free = named.stream()
                 .filter(resource -> !held.contains(resource)
-                        && !namesJustTaken.contains(kind + '=' + resource.getNamedResourceSpec().getValue()))
+                        && !reservedNames.contains(kind + '=' + resource.getNamedResourceSpec().getValue()))
                 .limit(count)
                 .toList();
-        free.forEach(resource -> namesJustTaken.add(kind + '=' + resource.getNamedResourceSpec().getValue()));
+        free.forEach(resource -> reservedNames.add(kind + '=' + resource.getNamedResourceSpec().getValue()));
         return free;
     }
 
-    private static boolean isOfSlot(Task some, Task another) {
-        return some.getSlot() == another.getSlot() && some.getServiceId().equals(another.getServiceId());
+    private static boolean inSameSlot(Task first, Task second) {
+        return first.getSlot() == second.getSlot() && first.getServiceId().equals(second.getServiceId());
     }
 
     /** A task that needs no more than it takes over fits even if the node's capacity has shrunk. */
-    private static boolean suffices(long left, long more) {
-        return more <= 0 || more <= left;
+    private static boolean suffices(long available, long needed) {
+        return needed <= 0 || needed <= available;
     }
 
     private boolean isHeld(HostPort port, ResourceDemand takenOver) {
-        int own = takenOver.ports().contains(port) ? 1 : 0;
-        return justTaken.contains(port)
-                || load.holders(port) - uncountedHolders.getOrDefault(port, 0) - own > 0;
+        int inherited = takenOver.ports().contains(port) ? 1 : 0;
+        return reservedPorts.contains(port)
+                || load.holders(port) - uncountedHolders.getOrDefault(port, 0) - inherited > 0;
     }
 }

@@ -19,16 +19,16 @@ import java.util.Optional;
 record NodeGroups(List<int[]> groupOf) {
 
     /** The number of the service's tasks in each group. */
-    record Crowds(NodeGroups groups, List<int[]> counts) {
+    record GroupCounts(NodeGroups groups, List<int[]> counts) {
 
         /**
          * Compares two nodes, given by position, so that the node in the emptier group comes first. The outermost
          * groups are compared first.
          */
-        int compare(int some, int another) {
+        int compare(int first, int second) {
             for (int i = 0; i < counts.size(); i++) {
                 int[] groupOf = groups.groupOf.get(i);
-                int order = Integer.compare(counts.get(i)[groupOf[some]], counts.get(i)[groupOf[another]]);
+                int order = Integer.compare(counts.get(i)[groupOf[first]], counts.get(i)[groupOf[second]]);
                 if (order != 0) {
                     return order;
                 }
@@ -61,7 +61,7 @@ record NodeGroups(List<int[]> groupOf) {
      * @param tasks the number of the service's tasks, by node position
      * @param leaving the position of a node that is about to lose a task; −1 if there is none
      */
-    Crowds count(int[] tasks, int leaving) {
+    GroupCounts count(int[] tasks, int leaving) {
         List<int[]> counts = new ArrayList<>();
         for (int[] groups : groupOf) {
             int[] count = new int[groups.length];
@@ -70,6 +70,6 @@ record NodeGroups(List<int[]> groupOf) {
             }
             counts.add(count);
         }
-        return new Crowds(this, counts);
+        return new GroupCounts(this, counts);
     }
 }

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.PlacementFailure;
-import dev.mure.manager.planning.scheduler.NodeGroups.Crowds;
+import dev.mure.manager.planning.scheduler.NodeGroups.GroupCounts;
 import dev.mure.manager.planning.storage.DataClaim;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.DataNodes;
@@ -44,40 +44,40 @@ final class NodeRanking {
 
     private final ClusterState state;
     private final long nowMillis;
-    private final UnschedulableReasons hindrances;
-    private final Map<Kind, Set<String>> failing = new HashMap<>();
+    private final UnschedulableReasons unschedulableReasons;
+    private final Map<TaskClass, Set<String>> failingNodes = new HashMap<>();
     private final List<Candidate> candidates = new ArrayList<>();
     private final Map<String, Candidate> byNode = new HashMap<>();
-    private final Map<String, int[]> liveOfService = new HashMap<>();
-    private final Map<Kind, TaskRequirements> needs = new HashMap<>();
-    private final Map<Kind, NodeGroups> groups = new HashMap<>();
+    private final Map<String, int[]> serviceTaskCounts = new HashMap<>();
+    private final Map<TaskClass, TaskRequirements> requirements = new HashMap<>();
+    private final Map<TaskClass, NodeGroups> groups = new HashMap<>();
     /**
      * Caches the nodes that could accept such tasks if they were empty, so that thousands of tasks do not each check
      * every node.
      */
-    private final Map<Kind, List<Candidate>> suitable = new HashMap<>();
+    private final Map<TaskClass, List<Candidate>> suitable = new HashMap<>();
     /** Caches whether any node could accept such tasks at the start of the round. */
-    private final Map<Kind, Boolean> hadNode = new HashMap<>();
+    private final Map<TaskClass, Boolean> placeableAtStart = new HashMap<>();
     /**
      * The task classes for which no node was found. Capacity only decreases during a round, so they need no further
      * attempt.
      */
-    private final Set<Kind> withoutNode = new HashSet<>();
-    private final Map<Kind, String> reasons = new HashMap<>();
+    private final Set<TaskClass> unplaceable = new HashSet<>();
+    private final Map<TaskClass, String> reasons = new HashMap<>();
     private final DataLocator data;
     private final RemovalFence fence;
     /**
      * The last computed class of each task that data ties to nodes, by task id. Recomputing could give another result,
      * because data that other tasks of the service have claimed is no longer unused.
      */
-    private final Map<String, Kind> boundKinds = new HashMap<>();
+    private final Map<String, TaskClass> dataBoundClasses = new HashMap<>();
     /** The resources that a task takes over, by task id and node id. Contains only tasks that take over any. */
     private final Map<String, Map<String, ResourceDemand>> takenOverByTask = new HashMap<>();
 
     NodeRanking(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
-        this.hindrances = new UnschedulableReasons(state);
+        this.unschedulableReasons = new UnschedulableReasons(state);
         this.data = new DataLocator(state);
         this.fence = new RemovalFence(state);
         for (Node node : ClusterCapacity.candidates(state)) {
@@ -90,8 +90,8 @@ final class NodeRanking {
 
     /** True if placing the task may succeed. Must be called before any task is placed. */
     boolean mayPlace(Task task) {
-        Kind kind = kindOf(task);
-        return hadNode.computeIfAbsent(kind, none -> best(task, kind, Map.of()).isPresent())
+        TaskClass taskClass = classify(task);
+        return placeableAtStart.computeIfAbsent(taskClass, key -> findBest(task, taskClass, Map.of()).isPresent())
                 || !takenOver(task).isEmpty();
     }
 
@@ -101,63 +101,63 @@ final class NodeRanking {
      * @param addresses the task's addresses in its networks on that node
      * @param resources the generic resources assigned to the task
      */
-    record Seat(String nodeId, List<NetworkAddress> addresses, List<GenericResource> resources) {}
+    record NodeAssignment(String nodeId, List<NetworkAddress> addresses, List<GenericResource> resources) {}
 
     /** Places the task on the best node and reserves capacity there; empty if no node fits. */
-    Optional<Seat> place(Task task) {
-        Kind kind = kindOf(task);
+    Optional<NodeAssignment> place(Task task) {
+        TaskClass taskClass = classify(task);
         Map<String, ResourceDemand> takenOver = takenOver(task);
-        if (takenOver.isEmpty() && withoutNode.contains(kind)) {
+        if (takenOver.isEmpty() && unplaceable.contains(taskClass)) {
             return Optional.empty();
         }
-        Optional<Candidate> best = best(task, kind, takenOver);
+        Optional<Candidate> best = findBest(task, taskClass, takenOver);
         if (best.isEmpty() && takenOver.isEmpty()) {
-            withoutNode.add(kind);
+            unplaceable.add(taskClass);
         }
-        return best.map(found -> take(found, task, needsOf(kind, task), takenOver));
+        return best.map(match -> assign(match, task, requirementsOf(taskClass, task), takenOver));
     }
 
     /** Explains why {@link #place} found no node for the task. Must be called after all other tasks are placed. */
-    String whyNot(Task task) {
-        Kind kind = Optional.ofNullable(boundKinds.get(task.getId())).orElseGet(() -> kindOf(task));
+    String explainUnschedulable(Task task) {
+        TaskClass taskClass = Optional.ofNullable(dataBoundClasses.get(task.getId())).orElseGet(() -> classify(task));
         Map<String, ResourceDemand> takenOver = takenOverByTask.getOrDefault(task.getId(), Map.of());
         String reason = takenOver.isEmpty()
-                ? reasons.computeIfAbsent(kind, none -> reason(task, kind, takenOver))
-                : reason(task, kind, takenOver);
-        return kind.data.only().isPresent() ? new DataWaitReason(state, data).of(task, reason) : reason;
+                ? reasons.computeIfAbsent(taskClass, key -> reason(task, taskClass, takenOver))
+                : reason(task, taskClass, takenOver);
+        return taskClass.data.required().isPresent() ? new DataWaitReason(state, data).describe(task, reason) : reason;
     }
 
-    private Kind kindOf(Task task) {
+    private TaskClass classify(Task task) {
         DataNodes nodes = data.of(task, node -> Optional.ofNullable(byNode.get(node))
-                .map(found -> liveOfService.computeIfAbsent(task.getServiceId(), this::countByNode)[found.position])
+                .map(match -> serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[match.position])
                 .orElse(0));
-        Kind kind = new Kind(task.getServiceId(), task.getRevision(), ImportPhases.onlyNodeOf(state, task), nodes,
-                TaskRequirements.home(state, task), fence.placementClaims(task));
-        if (nodes.only().isPresent()) {
-            boundKinds.put(task.getId(), kind);
+        TaskClass taskClass = new TaskClass(task.getServiceId(), task.getRevision(), ImportPhases.pinnedNodeId(state, task), nodes,
+                TaskRequirements.predecessorNodeOf(state, task), fence.placementClaims(task));
+        if (nodes.required().isPresent()) {
+            dataBoundClasses.put(task.getId(), taskClass);
         }
-        return kind;
+        return taskClass;
     }
 
-    private Optional<Candidate> best(Task task, Kind kind, Map<String, ResourceDemand> takenOver) {
-        TaskRequirements wanted = needsOf(kind, task);
-        int[] ofService = liveOfService.computeIfAbsent(task.getServiceId(), this::countByNode);
+    private Optional<Candidate> findBest(Task task, TaskClass taskClass, Map<String, ResourceDemand> takenOver) {
+        TaskRequirements required = requirementsOf(taskClass, task);
+        int[] serviceTasks = serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode);
         Optional<Task> predecessor = state.task(task.getPredecessorId());
-        String home = predecessor.map(Task::getNodeId).orElse("");
-        int leaving = predecessor.filter(TaskStates::live).isPresent() ? 1 : 0;
+        String predecessorNode = predecessor.map(Task::getNodeId).orElse("");
+        int leaving = predecessor.filter(TaskStates::isLive).isPresent() ? 1 : 0;
         Map<String, Integer> failures = failuresByNode(task);
-        Set<String> avoided = failing.computeIfAbsent(kind.anywhere(),
-                none -> FailingNodes.of(state, kind.serviceId(), kind.revision(), nowMillis));
-        Crowds crowds = groups.computeIfAbsent(kind.anywhere(), none -> groups(task)).count(ofService,
-                Optional.ofNullable(byNode.get(home)).filter(_ -> leaving > 0).map(found -> found.position).orElse(-1));
+        Set<String> avoided = failingNodes.computeIfAbsent(taskClass.withoutLocation(),
+                key -> FailingNodes.of(state, taskClass.serviceId(), taskClass.revision(), nowMillis));
+        GroupCounts groupCounts = groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(serviceTasks,
+                Optional.ofNullable(byNode.get(predecessorNode)).filter(_ -> leaving > 0).map(match -> match.position).orElse(-1));
         Optional<Ranked> best = Optional.empty();
-        for (Candidate candidate : suitable.computeIfAbsent(kind, none -> suitable(task, kind, wanted))) {
-            if (candidate.room.hasRoom(wanted, takenOver(takenOver, candidate))) {
-                boolean isHome = candidate.nodeId().equals(home);
-                int discount = isHome ? leaving : 0;
+        for (Candidate candidate : suitable.computeIfAbsent(taskClass, key -> findSuitable(task, taskClass, required))) {
+            if (candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
+                boolean isPredecessorNode = candidate.nodeId().equals(predecessorNode);
+                int discount = isPredecessorNode ? leaving : 0;
                 Ranked next = new Ranked(candidate, avoided.contains(candidate.nodeId()),
-                        failures.getOrDefault(candidate.nodeId(), 0), crowds,
-                        ofService[candidate.position] - discount, candidate.live - discount, isHome);
+                        failures.getOrDefault(candidate.nodeId(), 0), groupCounts,
+                        serviceTasks[candidate.position] - discount, candidate.liveTasks - discount, isPredecessorNode);
                 if (best.isEmpty() || next.isBetterThan(best.get())) {
                     best = Optional.of(next);
                 }
@@ -169,68 +169,68 @@ final class NodeRanking {
     private NodeGroups groups(Task task) {
         return NodeGroups.of(state.revision(task.getServiceId(), task.getRevision())
                 .map(revision -> revision.getTask().getPlacement().getPreferencesList())
-                .orElse(List.of()), candidates.stream().map(candidate -> candidate.room.node()).toList());
+                .orElse(List.of()), candidates.stream().map(candidate -> candidate.capacity.node()).toList());
     }
 
-    private List<Candidate> suitable(Task task, Kind kind, TaskRequirements wanted) {
-        return allowed(kind).stream()
-                .filter(candidate -> dataObstacle(task, kind, candidate).isEmpty() && candidate.room.suits(wanted))
+    private List<Candidate> findSuitable(Task task, TaskClass taskClass, TaskRequirements required) {
+        return allowedNodes(taskClass).stream()
+                .filter(candidate -> dataFailure(task, taskClass, candidate).isEmpty() && candidate.capacity.isSuitable(required))
                 .toList();
     }
 
-    private Optional<PlacementFailure> dataObstacle(Task task, Kind kind, Candidate candidate) {
-        if (!kind.data.allows(candidate.nodeId())) {
+    private Optional<PlacementFailure> dataFailure(Task task, TaskClass taskClass, Candidate candidate) {
+        if (!taskClass.data.allows(candidate.nodeId())) {
             return Optional.of(PlacementFailure.VOLUME);
         }
-        return kind.claims.isEmpty()
+        return taskClass.claims.isEmpty()
                 ? Optional.empty()
                 : fence.blockerOn(candidate.nodeId(), task).map(_ -> PlacementFailure.DATA_IN_USE);
     }
 
-    private Seat take(Candidate candidate, Task task, TaskRequirements needs, Map<String, ResourceDemand> takenOver) {
-        List<NetworkAddress> addresses = candidate.room.take(needs, takenOver(takenOver, candidate));
-        hindrances.placed(task, candidate.nodeId());
-        candidate.live++;
-        liveOfService.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
+    private NodeAssignment assign(Candidate candidate, Task task, TaskRequirements requirements, Map<String, ResourceDemand> takenOver) {
+        List<NetworkAddress> addresses = candidate.capacity.reserve(requirements, takenOver(takenOver, candidate));
+        unschedulableReasons.recordPlacement(task, candidate.nodeId());
+        candidate.liveTasks++;
+        serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
         reasons.clear();
-        return new Seat(candidate.nodeId(), addresses, candidate.room.give(task, needs));
+        return new NodeAssignment(candidate.nodeId(), addresses, candidate.capacity.assignGenericResources(task, requirements));
     }
 
-    private String reason(Task task, Kind kind, Map<String, ResourceDemand> takenOver) {
-        PlacementFailures obstacles = new PlacementFailures();
-        List<RejectedNode> refusing = refusing(task, kind, takenOver);
-        refusing.forEach(node -> obstacles.add(node.obstacle()));
-        return obstacles.noSuitableNode() + UnschedulableReasons.summary(refusing);
+    private String reason(Task task, TaskClass taskClass, Map<String, ResourceDemand> takenOver) {
+        PlacementFailures failures = new PlacementFailures();
+        List<RejectedNode> rejectedNodes = rejectedNodes(task, taskClass, takenOver);
+        rejectedNodes.forEach(node -> failures.add(node.failure()));
+        return failures.noSuitableNode() + UnschedulableReasons.summary(rejectedNodes);
     }
 
     /** Returns the nodes that reject the task, sorted by id. Must be called after placement has finished. */
-    List<RejectedNode> refusing(Task task) {
-        return refusing(task, kindOf(task), takenOver(task));
+    List<RejectedNode> rejectedNodes(Task task) {
+        return rejectedNodes(task, classify(task), takenOver(task));
     }
 
-    private List<RejectedNode> refusing(Task task, Kind kind, Map<String, ResourceDemand> takenOver) {
-        TaskRequirements needs = needsOf(kind, task);
-        List<RejectedNode> refusing = new ArrayList<>();
-        for (Candidate candidate : allowed(kind)) {
-            ResourceDemand own = takenOver(takenOver, candidate);
-            candidate.room.obstacle(needs, own)
-                    .or(() -> dataObstacle(task, kind, candidate))
-                    .ifPresent(found -> refusing.add(hindrances.on(candidate.room, found, needs, own)));
+    private List<RejectedNode> rejectedNodes(Task task, TaskClass taskClass, Map<String, ResourceDemand> takenOver) {
+        TaskRequirements requirements = requirementsOf(taskClass, task);
+        List<RejectedNode> rejectedNodes = new ArrayList<>();
+        for (Candidate candidate : allowedNodes(taskClass)) {
+            ResourceDemand inherited = takenOver(takenOver, candidate);
+            candidate.capacity.findFailure(requirements, inherited)
+                    .or(() -> dataFailure(task, taskClass, candidate))
+                    .ifPresent(match -> rejectedNodes.add(unschedulableReasons.describe(candidate.capacity, match, requirements, inherited)));
         }
-        return refusing;
+        return rejectedNodes;
     }
 
     /**
      * Returns the nodes to consider. Pinned tasks, of which a global service has one per node, and tasks tied to data
      * avoid scanning all nodes.
      */
-    private List<Candidate> allowed(Kind kind) {
-        if (kind.onlyNodeId.isEmpty() && kind.data.only().isEmpty()) {
+    private List<Candidate> allowedNodes(TaskClass taskClass) {
+        if (taskClass.onlyNodeId.isEmpty() && taskClass.data.required().isEmpty()) {
             return candidates;
         }
-        return kind.data.only()
-                .filter(_ -> kind.onlyNodeId.isEmpty())
-                .orElseGet(() -> new TreeSet<>(Set.of(kind.onlyNodeId)))
+        return taskClass.data.required()
+                .filter(_ -> taskClass.onlyNodeId.isEmpty())
+                .orElseGet(() -> new TreeSet<>(Set.of(taskClass.onlyNodeId)))
                 .stream()
                 .flatMap(node -> Optional.ofNullable(byNode.get(node)).stream())
                 .toList();
@@ -244,8 +244,8 @@ final class NodeRanking {
         return takenOver;
     }
 
-    private TaskRequirements needsOf(Kind kind, Task task) {
-        return needs.computeIfAbsent(kind.withoutData(), none -> TaskRequirements.of(state, task));
+    private TaskRequirements requirementsOf(TaskClass taskClass, Task task) {
+        return requirements.computeIfAbsent(taskClass.withoutData(), key -> TaskRequirements.of(state, task));
     }
 
     private int[] countByNode(String serviceId) {
@@ -276,38 +276,38 @@ final class NodeRanking {
      * An equivalence class of tasks that differ only in their slot. A node that rejects one of them rejects all, unless
      * a task takes over resources there.
      */
-    private record Kind(String serviceId, long revision, String onlyNodeId, DataNodes data, String homeNodeId,
+    private record TaskClass(String serviceId, long revision, String onlyNodeId, DataNodes data, String predecessorNodeId,
             List<DataClaim> claims) {
 
-        Kind withoutData() {
+        TaskClass withoutData() {
             return data.equals(DataNodes.ANY) && claims.isEmpty()
                     ? this
-                    : new Kind(serviceId, revision, onlyNodeId, DataNodes.ANY, homeNodeId, List.of());
+                    : new TaskClass(serviceId, revision, onlyNodeId, DataNodes.ANY, predecessorNodeId, List.of());
         }
 
-        Kind anywhere() {
-            return new Kind(serviceId, revision, "", DataNodes.ANY, "", List.of());
+        TaskClass withoutLocation() {
+            return new TaskClass(serviceId, revision, "", DataNodes.ANY, "", List.of());
         }
     }
 
     private static final class Candidate {
         final int position;
-        final NodeCapacity room;
-        int live;
+        final NodeCapacity capacity;
+        int liveTasks;
 
-        Candidate(int position, NodeCapacity room, int live) {
+        Candidate(int position, NodeCapacity capacity, int liveTasks) {
             this.position = position;
-            this.room = room;
-            this.live = live;
+            this.capacity = capacity;
+            this.liveTasks = liveTasks;
         }
 
         String nodeId() {
-            return room.node().getId();
+            return capacity.node().getId();
         }
     }
 
-    private record Ranked(Candidate candidate, boolean isAvoided, int failures, Crowds crowds, int ofService, int live,
-            boolean isHome) {
+    private record Ranked(Candidate candidate, boolean isAvoided, int failures, GroupCounts groupCounts, int serviceTasks, int liveTasks,
+            boolean isPredecessorNode) {
 
         /**
          * Written by hand for speed, because thousands of tasks compare hundreds of nodes in one step of the leader. On
@@ -320,14 +320,14 @@ final class NodeRanking {
             if (failures != other.failures) {
                 return failures < other.failures;
             }
-            int crowded = crowds.compare(candidate.position, other.candidate.position);
-            if (crowded != 0) {
-                return crowded < 0;
+            int groupOrder = groupCounts.compare(candidate.position, other.candidate.position);
+            if (groupOrder != 0) {
+                return groupOrder < 0;
             }
-            if (ofService != other.ofService) {
-                return ofService < other.ofService;
+            if (serviceTasks != other.serviceTasks) {
+                return serviceTasks < other.serviceTasks;
             }
-            return live == other.live ? isHome && !other.isHome : live < other.live;
+            return liveTasks == other.liveTasks ? isPredecessorNode && !other.isPredecessorNode : liveTasks < other.liveTasks;
         }
     }
 }

@@ -13,10 +13,10 @@ import java.util.stream.Collectors;
  */
 public final class PlacementFailures {
 
-    private final Map<PlacementFailure, Integer> nodes = new EnumMap<>(PlacementFailure.class);
+    private final Map<PlacementFailure, Integer> nodeCounts = new EnumMap<>(PlacementFailure.class);
 
-    public void add(PlacementFailure obstacle) {
-        nodes.merge(obstacle, 1, Integer::sum);
+    public void add(PlacementFailure failure) {
+        nodeCounts.merge(failure, 1, Integer::sum);
     }
 
     /**
@@ -24,18 +24,18 @@ public final class PlacementFailures {
      * on 1 node)}.
      */
     public String noSuitableNode() {
-        return nodes.isEmpty() ? "no suitable node" : "no suitable node (" + reasons() + ")";
+        return nodeCounts.isEmpty() ? "no suitable node" : "no suitable node (" + reasons() + ")";
     }
 
     /** Returns the part in parentheses, or {@code no suitable node} if there was no node to check. */
     String reasons() {
-        return nodes.isEmpty()
+        return nodeCounts.isEmpty()
                 ? "no suitable node"
-                : nodes.entrySet()
+                : nodeCounts.entrySet()
                         .stream()
                         .sorted(Map.Entry.<PlacementFailure, Integer>comparingByValue(Comparator.reverseOrder())
                                 .thenComparing(Map.Entry.comparingByKey()))
-                        .map(entry -> entry.getKey().on(entry.getValue()))
+                        .map(entry -> entry.getKey().describe(entry.getValue()))
                         .collect(Collectors.joining("; "));
     }
 }

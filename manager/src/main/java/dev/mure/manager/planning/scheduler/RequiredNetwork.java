@@ -22,13 +22,13 @@ import java.util.Optional;
  * @param layout the subnet layout; empty if the network was removed
  * @param level the feature level that an agent needs to lay out the network
  */
-public record RequiredNetwork(String id, String name, Optional<SubnetLayout> parts, boolean attachable, int level) {
+public record RequiredNetwork(String id, String name, Optional<SubnetLayout> layout, boolean attachable, int level) {
 
     /**
      * The reason why a node cannot run tasks of a network, regardless of free addresses. The description omits the
      * node's name.
      */
-    public record Hindrance(PlacementFailure obstacle, String words) {}
+    public record Problem(PlacementFailure failure, String description) {}
 
     /** Returns the networks of a spec, sorted by id. */
     static List<RequiredNetwork> of(ClusterState state, TaskSpec spec) {
@@ -38,30 +38,30 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> par
     private static RequiredNetwork of(ClusterState state, String id) {
         Optional<NamedObject> network = TaskNetworks.find(state, id);
         return new RequiredNetwork(id, network.map(NamedObject::getName).orElse(id),
-                network.map(NamedObject::getNetwork).flatMap(NetworkLayouts::parts),
+                network.map(NamedObject::getNetwork).flatMap(NetworkLayouts::subnetLayout),
                 network.filter(found -> found.getNetwork().getAttachable()).isPresent(),
-                network.map(found -> NewFields.in(found.getNetwork()).level()).orElse(FeatureLevel.FIRST));
+                network.map(found -> NewFields.of(found.getNetwork()).level()).orElse(FeatureLevel.FIRST));
     }
 
     /** Checks a node against this network. Returns empty if the node has a usable subnet of it. */
-    public Optional<Hindrance> on(Node node) {
-        if (parts.isEmpty()) {
-            return Optional.of(new Hindrance(PlacementFailure.NETWORK, "network " + name + " was removed"));
+    public Optional<Problem> check(Node node) {
+        if (layout.isEmpty()) {
+            return Optional.of(new Problem(PlacementFailure.NETWORK, "network " + name + " was removed"));
         }
-        if (!MeshNodes.takesPart(node)) {
-            return Optional.of(new Hindrance(PlacementFailure.NETWORK,
+        if (!MeshNodes.isMember(node)) {
+            return Optional.of(new Problem(PlacementFailure.NETWORK,
                     "no networks: "
-                            + MeshNodes.trouble(node).orElse("there are more nodes than the mesh has room for")));
+                            + MeshNodes.problem(node).orElse("there are more nodes than the mesh has room for")));
         }
         if (FeatureLevel.of(node.getDescription().getFeatureLevel()) < level) {
-            return Optional.of(new Hindrance(PlacementFailure.NETWORK, "network " + name + " needs a newer agent"));
+            return Optional.of(new Problem(PlacementFailure.NETWORK, "network " + name + " needs a newer agent"));
         }
-        if (node.getMeshNumber() > parts.get().nodes()) {
-            return Optional.of(new Hindrance(PlacementFailure.ADDRESS,
-                    "network " + name + " has addresses for " + parts.get().nodes() + " nodes only"));
+        if (node.getMeshNumber() > layout.get().maxNodes()) {
+            return Optional.of(new Problem(PlacementFailure.ADDRESS,
+                    "network " + name + " has addresses for " + layout.get().maxNodes() + " nodes only"));
         }
-        return overlapping(node, parts.get().range())
-                .map(other -> new Hindrance(PlacementFailure.NETWORK, "network " + name + " overlaps " + other));
+        return overlapping(node, layout.get().range())
+                .map(other -> new Problem(PlacementFailure.NETWORK, "network " + name + " overlaps " + other));
     }
 
     /**
@@ -69,12 +69,12 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> par
      * network was created.
      */
     private static Optional<String> overlapping(Node node, AddressRange range) {
-        for (MachineRange machine : node.getDescription().getNetworks().getRangesList()) {
+        for (MachineRange hostRange : node.getDescription().getNetworks().getRangesList()) {
             Optional<AddressRange> other =
-                    AddressRange.parse(machine.getSubnet())
-                            .filter(found -> (found.prefix() > 0 || machine.getInFront()) && found.overlaps(range));
+                    AddressRange.parse(hostRange.getSubnet())
+                            .filter(found -> (found.prefix() > 0 || hostRange.getInFront()) && found.overlaps(range));
             if (other.isPresent()) {
-                return Optional.of(other.get() + " (" + machine.getInterface() + ")");
+                return Optional.of(other.get() + " (" + hostRange.getInterface() + ")");
             }
         }
         return Optional.empty();

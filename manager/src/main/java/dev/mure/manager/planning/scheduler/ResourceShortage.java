@@ -7,7 +7,7 @@ package dev.mure.manager.planning.scheduler;
  * @param requested the task's reservation, in nano CPUs, bytes or units
  * @param available the amount that is free on the node
  */
-public record ResourceShortage(Resource resource, String kind, long wanted, long left) {
+public record ResourceShortage(Resource resource, String kind, long requested, long available) {
 
     /** The types of resource that tasks reserve. */
     public enum Resource {
@@ -16,16 +16,16 @@ public record ResourceShortage(Resource resource, String kind, long wanted, long
         GENERIC
     }
 
-    private static final long NANOS = 1_000_000_000;
+    private static final long NANOS_PER_CPU = 1_000_000_000;
     private static final String UNITS = "KMGTP";
 
-    public ResourceShortage(Resource resource, long wanted, long left) {
-        this(resource, "", wanted, left);
+    public ResourceShortage(Resource resource, long requested, long available) {
+        this(resource, "", requested, available);
     }
 
     /** Describes only the request, so that the text is equal for all nodes: {@code needs 64GiB of memory}. */
-    public String need() {
-        return "needs " + amount(wanted) + switch (resource) {
+    public String describeRequest() {
+        return "needs " + format(requested) + switch (resource) {
             case CPUS -> " CPUs";
             case MEMORY -> " of memory";
             case GENERIC -> ' ' + kind;
@@ -33,26 +33,26 @@ public record ResourceShortage(Resource resource, String kind, long wanted, long
     }
 
     /** Describes the request and the node's free amount: {@code needs 64GiB of memory, 7.5GiB left}. */
-    public String words() {
-        return need() + ", " + amount(Math.max(0, left)) + " left";
+    public String describe() {
+        return describeRequest() + ", " + format(Math.max(0, available)) + " left";
     }
 
     /** Formats an amount in the syntax that the command line accepts. */
-    public String amount(long amount) {
+    public String format(long amount) {
         if (resource != Resource.MEMORY) {
-            return plain(amount, resource == Resource.CPUS ? NANOS : 1);
+            return formatDecimal(amount, resource == Resource.CPUS ? NANOS_PER_CPU : 1);
         }
         long unit = 1;
-        int units = 0;
-        while (amount / unit >= 1024 && units < UNITS.length()) {
+        int exponent = 0;
+        while (amount / unit >= 1024 && exponent < UNITS.length()) {
             unit *= 1024;
-            units++;
+            exponent++;
         }
-        return plain(amount, unit) + (units == 0 ? "B" : UNITS.charAt(units - 1) + "iB");
+        return formatDecimal(amount, unit) + (exponent == 0 ? "B" : UNITS.charAt(exponent - 1) + "iB");
     }
 
     /** Formats with at most three decimals, rounding down so that the amount is certainly available. */
-    private static String plain(long amount, long unit) {
+    private static String formatDecimal(long amount, long unit) {
         long whole = amount / unit;
         String thousandths = Long.toString(1_000 + amount % unit * 1_000 / unit).substring(1).replaceAll("0+$", "");
         return whole + (thousandths.isEmpty() ? "" : "." + thousandths);

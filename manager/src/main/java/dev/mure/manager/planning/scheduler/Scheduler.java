@@ -27,43 +27,43 @@ import java.util.stream.Stream;
 public final class Scheduler implements Planner {
 
     /** Does not order primarily by id, which is random, because the same history must yield the same placement. */
-    private static final Comparator<Task> QUEUE =
+    private static final Comparator<Task> QUEUE_ORDER =
             Comparator.comparingLong((Task task) -> task.getMeta().getCreatedVersion())
                     .thenComparing(Task::getServiceId)
                     .thenComparingInt(Task::getSlot)
                     .thenComparing(Task::getId);
 
-    private final int mostAtOnce;
+    private final int batchSize;
 
     /**
      * Creates a scheduler that works in batches.
      *
      * @param batchSize the maximum number of tasks assigned in one plan; the next plan follows immediately
      */
-    public Scheduler(int mostAtOnce) {
-        this.mostAtOnce = mostAtOnce;
+    public Scheduler(int batchSize) {
+        this.batchSize = batchSize;
     }
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         if (!state.hasUnassignedTasks()) {
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         }
-        if (movesRoom(state, changed)) {
+        if (affectsCapacity(state, changed)) {
             return placeAll(state, nowMillis);
         }
-        Placement alone = place(state, concerned(state, changed), nowMillis);
+        Placement partial = place(state, affectedTasks(state, changed), nowMillis);
         // A placement consumes capacity that other pending tasks may need. Replan with all of them, so that earlier
         // tasks in the queue come first and the others get updated reasons.
-        return alone.placed() ? placeAll(state, nowMillis) : alone.plan();
+        return partial.placed() ? placeAll(state, nowMillis) : partial.plan();
     }
 
     /**
      * Returns a function that lists the nodes that reject a pending task, with the reasons. The task's error summarizes
      * this list.
      */
-    public static Function<Task, List<RejectedNode>> refusing(ClusterState state, long nowMillis) {
-        return new NodeRanking(state, nowMillis)::refusing;
+    public static Function<Task, List<RejectedNode>> rejectedNodes(ClusterState state, long nowMillis) {
+        return new NodeRanking(state, nowMillis)::rejectedNodes;
     }
 
     private Plan placeAll(ClusterState state, long nowMillis) {
@@ -73,37 +73,37 @@ public final class Scheduler implements Planner {
     private record Placement(Plan plan, boolean placed) {}
 
     private Placement place(ClusterState state, List<Task> tasks, long nowMillis) {
-        Plan.Draft plan = new Plan.Draft();
-        NodeRanking spread = new NodeRanking(state, nowMillis);
-        List<Task> hopeful = new ArrayList<>();
-        List<Task> left = new ArrayList<>();
+        Plan.Builder plan = new Plan.Builder();
+        NodeRanking ranking = new NodeRanking(state, nowMillis);
+        List<Task> placeable = new ArrayList<>();
+        List<Task> unschedulable = new ArrayList<>();
         for (Task task : tasks) {
-            if (isHeldOff(state, task, nowMillis)) {
-                plan.wake(TimerKey.task(task.getId()), RestartDelay.endMillis(state, task));
+            if (isInBackoff(state, task, nowMillis)) {
+                plan.wakeAt(TimerKey.task(task.getId()), RestartDelay.endMillis(state, task));
             } else {
-                (spread.mayPlace(task) ? hopeful : left).add(task);
+                (ranking.mayPlace(task) ? placeable : unschedulable).add(task);
             }
         }
         int placed = 0;
-        hopeful.sort(QUEUE);
-        for (Task task : hopeful) {
-            Optional<NodeRanking.Seat> seat = spread.place(task);
-            if (seat.isEmpty()) {
-                left.add(task);
-            } else if (placed == mostAtOnce) {
+        placeable.sort(QUEUE_ORDER);
+        for (Task task : placeable) {
+            Optional<NodeRanking.NodeAssignment> assignment = ranking.place(task);
+            if (assignment.isEmpty()) {
+                unschedulable.add(task);
+            } else if (placed == batchSize) {
                 // Record no reasons for the other tasks yet: the reasons are known only after all tasks have been
                 // tried.
-                plan.rest(TimerKey.node(seat.get().nodeId()));
+                plan.yieldRound(TimerKey.node(assignment.get().nodeId()));
                 return new Placement(plan.build(), true);
             } else {
-                plan.assign(task, seat.get().nodeId(), seat.get().addresses(), seat.get().resources());
+                plan.assign(task, assignment.get().nodeId(), assignment.get().addresses(), assignment.get().resources());
                 placed++;
             }
         }
-        left.stream()
-                .filter(task -> !task.getStatus().getError().equals(spread.whyNot(task)))
-                .sorted(QUEUE)
-                .forEach(task -> plan.explainPending(task, spread.whyNot(task)));
+        unschedulable.stream()
+                .filter(task -> !task.getStatus().getError().equals(ranking.explainUnschedulable(task)))
+                .sorted(QUEUE_ORDER)
+                .forEach(task -> plan.explainPending(task, ranking.explainUnschedulable(task)));
         return new Placement(plan.build(), placed > 0);
     }
 
@@ -111,10 +111,10 @@ public final class Scheduler implements Planner {
      * True if scheduling must wait for the restart delay. A restart is normally prepared during its delay, but not if
      * the predecessor failed during preparation; otherwise a missing image would be pulled in a tight loop.
      */
-    private static boolean isHeldOff(ClusterState state, Task task, long nowMillis) {
+    private static boolean isInBackoff(ClusterState state, Task task, long nowMillis) {
         return RestartDelay.endMillis(state, task) > nowMillis && state.task(task.getPredecessorId())
-                .map(before -> before.getStatus().getState())
-                .filter(seen -> seen != TaskState.TASK_STATE_REJECTED)
+                .map(predecessor -> predecessor.getStatus().getState())
+                .filter(observed -> observed != TaskState.TASK_STATE_REJECTED)
                 .isEmpty();
     }
 
@@ -122,14 +122,14 @@ public final class Scheduler implements Planner {
      * Returns the pending tasks among the changed tasks and of the changed services. No other task can be placed unless
      * capacity has changed.
      */
-    private static List<Task> concerned(ClusterState state, Changes changed) {
-        Map<String, Task> concerned = new TreeMap<>();
+    private static List<Task> affectedTasks(ClusterState state, Changes changed) {
+        Map<String, Task> affected = new TreeMap<>();
         Stream.concat(
                 changed.tasks().stream().map(state::task).flatMap(Optional::stream),
                 changed.services().stream().flatMap(service -> state.tasksOfService(service).stream()))
-                .filter(Scheduler::waits)
-                .forEach(task -> concerned.put(task.getId(), task));
-        return List.copyOf(concerned.values());
+                .filter(Scheduler::isPending)
+                .forEach(task -> affected.put(task.getId(), task));
+        return List.copyOf(affected.values());
     }
 
     /**
@@ -137,12 +137,12 @@ public final class Scheduler implements Planner {
      * the update order of slots that hold capacity. Otherwise only the affected tasks are tried, because very many
      * tasks may be pending.
      */
-    private static boolean movesRoom(ClusterState state, Changes changed) {
+    private static boolean affectsCapacity(ClusterState state, Changes changed) {
         return !changed.nodes().isEmpty()
                 || changed.objects().stream().anyMatch(id -> mayBeVolume(state, id))
                 || changed.services().stream().flatMap(id -> state.tasksOfService(id).stream())
-                        .anyMatch(TaskStates::occupies)
-                || changed.tasks().stream().anyMatch(id -> movesRoom(state, state.task(id)));
+                        .anyMatch(TaskStates::occupiesNode)
+                || changed.tasks().stream().anyMatch(id -> affectsCapacity(state, state.task(id)));
     }
 
     /**
@@ -157,18 +157,18 @@ public final class Scheduler implements Planner {
      * Most changes concern a task that occupies its node before and after and is alone in its slot. Such changes do not
      * affect capacity.
      */
-    private static boolean movesRoom(ClusterState state, Optional<Task> changed) {
-        if (changed.filter(Scheduler::waits).isPresent()) {
+    private static boolean affectsCapacity(ClusterState state, Optional<Task> changed) {
+        if (changed.filter(Scheduler::isPending).isPresent()) {
             return false;
         }
-        return changed.filter(TaskStates::occupies).isEmpty()
+        return changed.filter(TaskStates::occupiesNode).isEmpty()
                 || state.tasksOfSlot(changed.get().getServiceId(), changed.get().getSlot())
                         .stream()
                         .anyMatch(other -> !other.getId().equals(changed.get().getId())
-                                && (TaskStates.occupies(other) || waits(other)));
+                                && (TaskStates.occupiesNode(other) || isPending(other)));
     }
 
-    private static boolean waits(Task task) {
-        return task.getNodeId().isEmpty() && TaskStates.wanted(task);
+    private static boolean isPending(Task task) {
+        return task.getNodeId().isEmpty() && TaskStates.isDesired(task);
     }
 }

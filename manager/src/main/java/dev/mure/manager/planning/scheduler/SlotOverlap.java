@@ -28,16 +28,16 @@ public final class SlotOverlap {
      * True if tasks of the slot may run concurrently. Until the rollout has chosen an order for the slot, its policy
      * applies. AUTO may still become start-first, so no placement may rule that out until then.
      */
-    static boolean sideBySide(ClusterState state, String serviceId, int slot) {
-        return state.rollout(serviceId).map(rollout -> order(rollout, slot)).filter(SlotOverlap::overlaps).isPresent();
+    static boolean mayOverlap(ClusterState state, String serviceId, int slot) {
+        return state.rollout(serviceId).map(rollout -> order(rollout, slot)).filter(SlotOverlap::mayStartFirst).isPresent();
     }
 
     /** True if the task starts only after the running tasks of its slot have terminated. */
-    private static boolean waits(ClusterState state, Task task) {
+    private static boolean waitsForPredecessor(ClusterState state, Task task) {
         return switch (task.getDesired().getState()) {
             case TASK_STATE_READY -> true;
             case TASK_STATE_RUNNING -> state.task(task.getDesired().getStartAfterStopOf())
-                    .filter(before -> !TaskStates.ended(before))
+                    .filter(predecessor -> !TaskStates.isTerminal(predecessor))
                     .isPresent();
             default -> false;
         };
@@ -47,9 +47,9 @@ public final class SlotOverlap {
      * True if the task was asked to stop before it was observed starting. Its agent may have started it before
      * receiving the stop, so its resources are not free, but no other task can rely on taking them over.
      */
-    private static boolean stoppedUnseen(Task task) {
-        return !TaskStates.wanted(task)
-                && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
+    private static boolean isStoppedBeforeObservedStart(Task task) {
+        return !TaskStates.isDesired(task)
+                && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
     }
 
     /**
@@ -60,40 +60,40 @@ public final class SlotOverlap {
     public static Map<String, ResourceDemand> takenOverBy(ClusterState state, Task task) {
         Map<String, List<Task>> others = state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .filter(other -> TaskStates.occupies(other) && !other.getId().equals(task.getId()))
+                .filter(other -> TaskStates.occupiesNode(other) && !other.getId().equals(task.getId()))
                 .collect(Collectors.groupingBy(Task::getNodeId));
-        if (others.isEmpty() || sideBySide(state, task.getServiceId(), task.getSlot())) {
+        if (others.isEmpty() || mayOverlap(state, task.getServiceId(), task.getSlot())) {
             return Map.of();
         }
         Map<String, ResourceDemand> takenOver = new HashMap<>();
-        others.forEach((node, there) -> {
-            takenOver.put(node, waits(state, task) ? heldForCertain(state, there) : heldForLater(state, there));
+        others.forEach((node, tasksOnNode) -> {
+            takenOver.put(node, waitsForPredecessor(state, task) ? certainlyHeld(state, tasksOnNode) : reservedForLater(state, tasksOnNode));
         });
         return takenOver;
     }
 
     /** Returns the peak demand of tasks of one slot on one node, if they run sequentially. */
-    static ResourceDemand atOnce(ClusterState state, List<Task> tasks) {
-        return atOnce(state, tasks, task -> waits(state, task));
+    static ResourceDemand peakDemand(ClusterState state, List<Task> tasks) {
+        return peakDemand(state, tasks, task -> waitsForPredecessor(state, task));
     }
 
-    private static ResourceDemand heldForCertain(ClusterState state, List<Task> tasks) {
-        return atOnce(state, tasks, task -> waits(state, task) || stoppedUnseen(task));
+    private static ResourceDemand certainlyHeld(ClusterState state, List<Task> tasks) {
+        return peakDemand(state, tasks, task -> waitsForPredecessor(state, task) || isStoppedBeforeObservedStart(task));
     }
 
-    private static ResourceDemand heldForLater(ClusterState state, List<Task> tasks) {
-        return atOnce(state, tasks).minus(together(state, tasks, task -> !waits(state, task)));
+    private static ResourceDemand reservedForLater(ClusterState state, List<Task> tasks) {
+        return peakDemand(state, tasks).minus(totalDemand(state, tasks, task -> !waitsForPredecessor(state, task)));
     }
 
-    private static ResourceDemand atOnce(ClusterState state, List<Task> tasks, Predicate<Task> waiting) {
+    private static ResourceDemand peakDemand(ClusterState state, List<Task> tasks, Predicate<Task> waiting) {
         return tasks.stream()
                 .filter(waiting)
                 .map(state::demandOf)
-                .reduce(together(state, tasks, waiting.negate()), ResourceDemand::max);
+                .reduce(totalDemand(state, tasks, waiting.negate()), ResourceDemand::max);
     }
 
-    private static ResourceDemand together(ClusterState state, List<Task> tasks, Predicate<Task> which) {
-        return tasks.stream().filter(which).map(state::demandOf).reduce(ResourceDemand.NONE, ResourceDemand::plus);
+    private static ResourceDemand totalDemand(ClusterState state, List<Task> tasks, Predicate<Task> filter) {
+        return tasks.stream().filter(filter).map(state::demandOf).reduce(ResourceDemand.NONE, ResourceDemand::plus);
     }
 
     private static Order order(Rollout rollout, int slot) {
@@ -102,7 +102,7 @@ public final class SlotOverlap {
                 .orElse(rollout.getPolicy().getOrder());
     }
 
-    private static boolean overlaps(Order order) {
+    private static boolean mayStartFirst(Order order) {
         return order == Order.START_FIRST || order == Order.AUTO;
     }
 
@@ -112,10 +112,10 @@ public final class SlotOverlap {
         int high = slots.size() - 1;
         while (low <= high) {
             int middle = (low + high) >>> 1;
-            SlotProgress found = slots.get(middle);
-            if (found.getSlot() == slot) {
-                return Optional.of(found);
-            } else if (found.getSlot() < slot) {
+            SlotProgress entry = slots.get(middle);
+            if (entry.getSlot() == slot) {
+                return Optional.of(entry);
+            } else if (entry.getSlot() < slot) {
                 low = middle + 1;
             } else {
                 high = middle - 1;

@@ -19,25 +19,25 @@ final class TaskAddressAllocator {
     private final ClusterState state;
     private final String nodeId;
     private final String networkId;
-    private final AddressRange part;
-    private final int first;
+    private final AddressRange subnet;
+    private final int firstOffset;
     private final int count;
     /**
      * The addresses in use, by index. Computed lazily, only if the node's task count alone does not prove that one is
      * free.
      */
-    private Optional<BitSet> held = Optional.empty();
-    private int last;
+    private Optional<BitSet> usedCache = Optional.empty();
+    private int lastIndex;
 
     /** Creates the allocator for a node that has a subnet of the network. */
     TaskAddressAllocator(ClusterState state, Node node, RequiredNetwork network) {
         this.state = state;
         this.nodeId = node.getId();
         this.networkId = network.id();
-        SubnetLayout parts = network.parts().orElseThrow();
-        part = parts.ofNode(node.getMeshNumber());
-        first = (int) parts.places(node.getMeshNumber(), network.attachable()).findFirst().orElseThrow();
-        count = (int) parts.places(node.getMeshNumber(), network.attachable()).count();
+        SubnetLayout layout = network.layout().orElseThrow();
+        subnet = layout.nodeSubnet(node.getMeshNumber());
+        firstOffset = (int) layout.taskAddressIndexes(node.getMeshNumber(), network.attachable()).findFirst().orElseThrow();
+        count = (int) layout.taskAddressIndexes(node.getMeshNumber(), network.attachable()).count();
     }
 
     /**
@@ -46,55 +46,55 @@ final class TaskAddressAllocator {
      * @param isReplacement true if the task replaces another task on this node; the last address is reserved for
      *     replacements, because otherwise a full node could not be updated
      */
-    boolean anyFree(boolean replaces) {
-        int most = replaces || count == 1 ? count : count - 1;
-        return (held.isEmpty() && state.countOnNode(nodeId) < most) || held().cardinality() < most;
+    boolean hasFreeAddress(boolean isReplacement) {
+        int limit = isReplacement || count == 1 ? count : count - 1;
+        return (usedCache.isEmpty() && state.taskCountOnNode(nodeId) < limit) || used().cardinality() < limit;
     }
 
     /** Allocates an address. One must be free. */
-    NetworkAddress next() {
-        BitSet taken = held();
+    NetworkAddress allocate() {
+        BitSet used = used();
         for (int i = 1; i <= count; i++) {
-            int place = (last + i) % count;
-            if (!taken.get(place)) {
-                taken.set(place);
-                last = place;
-                return NetworkAddress.newBuilder().setNetworkId(networkId).setAddress(part.address(first + place))
+            int index = (lastIndex + i) % count;
+            if (!used.get(index)) {
+                used.set(index);
+                lastIndex = index;
+                return NetworkAddress.newBuilder().setNetworkId(networkId).setAddress(subnet.address(firstOffset + index))
                         .build();
             }
         }
-        throw new IllegalStateException("no address is left in " + part + " on " + nodeId);
+        throw new IllegalStateException("no address is left in " + subnet + " on " + nodeId);
     }
 
-    private BitSet held() {
-        if (held.isEmpty()) {
-            held = Optional.of(look());
+    private BitSet used() {
+        if (usedCache.isEmpty()) {
+            usedCache = Optional.of(scanUsed());
         }
-        return held.get();
+        return usedCache.get();
     }
 
-    private BitSet look() {
-        BitSet taken = new BitSet(count);
-        long newest = -1;
-        last = count - 1;
+    private BitSet scanUsed() {
+        BitSet used = new BitSet(count);
+        long newestVersion = -1;
+        lastIndex = count - 1;
         for (Task task : state.tasksOnNode(nodeId)) {
             for (NetworkAddress address : task.getAddressesList()) {
-                int place = address.getNetworkId().equals(networkId) ? place(address.getAddress()) : -1;
-                if (place >= 0 && place < count) {
-                    if (!TaskStates.ended(task)) {
-                        taken.set(place);
+                int index = address.getNetworkId().equals(networkId) ? indexOf(address.getAddress()) : -1;
+                if (index >= 0 && index < count) {
+                    if (!TaskStates.isTerminal(task)) {
+                        used.set(index);
                     }
-                    if (task.getMeta().getCreatedVersion() >= newest) {
-                        newest = task.getMeta().getCreatedVersion();
-                        last = place;
+                    if (task.getMeta().getCreatedVersion() >= newestVersion) {
+                        newestVersion = task.getMeta().getCreatedVersion();
+                        lastIndex = index;
                     }
                 }
             }
         }
-        return taken;
+        return used;
     }
 
-    private int place(String address) {
-        return AddressRange.parse(address).map(one -> one.first() - part.first() - first).orElse(-1);
+    private int indexOf(String address) {
+        return AddressRange.parse(address).map(parsed -> parsed.first() - subnet.first() - firstOffset).orElse(-1);
     }
 }

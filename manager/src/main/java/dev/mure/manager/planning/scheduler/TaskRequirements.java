@@ -26,37 +26,37 @@ import java.util.Optional;
  * @param predecessorNodeId the node on which the replaced task still holds addresses; empty if there is none
  */
 public record TaskRequirements(ResourceDemand demand, Constraints constraints, Platforms platforms, NewFields newFields,
-        String onlyNodeId, boolean reached, List<RequiredNetwork> networks, String homeNodeId) {
+        String onlyNodeId, boolean needsIngress, List<RequiredNetwork> networks, String predecessorNodeId) {
 
     public boolean allows(Node node) {
         return onlyNodeId.isEmpty() || onlyNodeId.equals(node.getId());
     }
 
     static TaskRequirements of(ClusterState state, Optional<Service> service, Revision revision, String onlyNodeId,
-            String homeNodeId) {
+            String predecessorNodeId) {
         TaskSpec spec = revision.getTask();
         EndpointSpec endpoint = service.map(Service::getEndpoint).orElseGet(EndpointSpec::getDefaultInstance);
         return new TaskRequirements(ResourceDemand.of(service.map(Service::getId).orElse(""), spec), Constraints.of(spec.getPlacement()),
-                Platforms.of(revision), AgentCompatibility.wanted(spec).and(NewFields.in(endpoint)), onlyNodeId,
-                endpoint.getPortsCount() > 0, RequiredNetwork.of(state, spec), homeNodeId);
+                Platforms.of(revision), AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint)), onlyNodeId,
+                endpoint.getPortsCount() > 0, RequiredNetwork.of(state, spec), predecessorNodeId);
     }
 
     /** Returns the requirements for a task that already has its addresses. */
     TaskRequirements withoutNetworks() {
-        return new TaskRequirements(demand, constraints, platforms, newFields, onlyNodeId, reached, List.of(), "");
+        return new TaskRequirements(demand, constraints, platforms, newFields, onlyNodeId, needsIngress, List.of(), "");
     }
 
     /** Returns the requirements of a task that has no node yet. */
     public static TaskRequirements of(ClusterState state, Task task) {
         Revision revision =
                 state.revision(task.getServiceId(), task.getRevision()).orElseGet(Revision::getDefaultInstance);
-        return of(state, state.service(task.getServiceId()), revision, task.getOnlyNodeId(), home(state, task));
+        return of(state, state.service(task.getServiceId()), revision, task.getOnlyNodeId(), predecessorNodeOf(state, task));
     }
 
     /** Returns the task's value for {@link #predecessorNodeId}. */
-    public static String home(ClusterState state, Task task) {
+    public static String predecessorNodeOf(ClusterState state, Task task) {
         return state.task(task.getPredecessorId())
-                .filter(before -> before.getAddressesCount() > 0 && TaskStates.occupies(before))
+                .filter(predecessor -> predecessor.getAddressesCount() > 0 && TaskStates.occupiesNode(predecessor))
                 .map(Task::getNodeId)
                 .orElse("");
     }

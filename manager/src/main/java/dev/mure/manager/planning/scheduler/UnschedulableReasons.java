@@ -27,75 +27,75 @@ import java.util.stream.Stream;
 final class UnschedulableReasons {
 
     /** Limits the summary, because further reasons are usually similar. */
-    private static final int MOST = 3;
+    private static final int MAX_REASONS = 3;
 
     private final ClusterState state;
-    private final Map<String, List<Task>> placedNow = new HashMap<>();
+    private final Map<String, List<Task>> placedByNode = new HashMap<>();
 
     UnschedulableReasons(ClusterState state) {
         this.state = state;
     }
 
     /** Records a task that was placed in this round, because it holds its ports from now on. */
-    void placed(Task task, String nodeId) {
-        placedNow.computeIfAbsent(nodeId, none -> new ArrayList<>()).add(task);
+    void recordPlacement(Task task, String nodeId) {
+        placedByNode.computeIfAbsent(nodeId, key -> new ArrayList<>()).add(task);
     }
 
     /** Describes why one node rejects a task. */
-    RejectedNode on(NodeCapacity room, PlacementFailure obstacle, TaskRequirements needs, ResourceDemand takenOver) {
-        Node node = room.node();
-        List<ResourceShortage> shortages = obstacle == PlacementFailure.RESOURCES ? room.shortages(needs, takenOver) : List.of();
-        List<String> reasons = switch (obstacle) {
+    RejectedNode describe(NodeCapacity capacity, PlacementFailure failure, TaskRequirements requirements, ResourceDemand takenOver) {
+        Node node = capacity.node();
+        List<ResourceShortage> shortages = failure == PlacementFailure.RESOURCES ? capacity.shortages(requirements, takenOver) : List.of();
+        List<String> reasons = switch (failure) {
             case NOT_AVAILABLE -> NodeUnavailability.of(node)
-                    .map(trouble -> trouble.of(node.getName()))
+                    .map(unavailability -> unavailability.of(node.getName()))
                     .stream()
                     .toList();
-            case RESOURCES -> shortages.stream().map(ResourceShortage::need).toList();
-            case CONSTRAINTS -> needs.constraints().unmetBy(node).map(text -> "not met: " + text).stream().toList();
-            case PLATFORM -> needs.platforms().unmetBy(node)
-                    .map(text -> text + ", the node is " + Platforms.ofNodes(List.of(node))).stream().toList();
+            case RESOURCES -> shortages.stream().map(ResourceShortage::describeRequest).toList();
+            case CONSTRAINTS -> requirements.constraints().firstUnmetBy(node).map(text -> "not met: " + text).stream().toList();
+            case PLATFORM -> requirements.platforms().firstUnmetBy(node)
+                    .map(text -> text + ", the node is " + Platforms.formatNodePlatforms(List.of(node))).stream().toList();
             case UNSUPPORTED -> node.getDescription()
                     .getUnsupportedList()
                     .stream()
-                    .filter(needs.newFields().names()::contains)
+                    .filter(requirements.newFields().names()::contains)
                     .map(field -> "can't be done: " + field)
                     .toList();
-            case HOST_PORT -> needs.demand()
+            case HOST_PORT -> requirements.demand()
                     .ports()
                     .stream()
                     .flatMap(port -> holder(port, node.getId())
                             .map(holder -> "port " + port.number() + " is held by " + holder)
                             .stream())
                     .toList();
-            case NETWORK, ADDRESS -> room.networkTroubles(needs);
+            case NETWORK, ADDRESS -> capacity.describeNetworkProblems(requirements);
             case OLDER_AGENT, VOLUME, DATA_IN_USE, MAX_REPLICAS -> List.of();
         };
-        return new RejectedNode(node, obstacle, room.lastingObstacle(needs), reasons, shortages);
+        return new RejectedNode(node, failure, capacity.findPermanentFailure(requirements), reasons, shortages);
     }
 
     /**
      * Returns, for example, {@code : port 8080 is held by web.1}; empty if there are no details. Reasons that many
      * nodes share come first.
      */
-    static String summary(List<RejectedNode> refusing) {
-        TreeSet<String> rules = new TreeSet<>();
-        TreeSet<String> nodes = new TreeSet<>();
-        for (RejectedNode refused : refusing) {
-            switch (refused.obstacle()) {
-                case NOT_AVAILABLE -> nodes.addAll(refused.reasons());
+    static String summary(List<RejectedNode> rejectedNodes) {
+        TreeSet<String> sharedReasons = new TreeSet<>();
+        TreeSet<String> nodeReasons = new TreeSet<>();
+        for (RejectedNode rejected : rejectedNodes) {
+            switch (rejected.failure()) {
+                case NOT_AVAILABLE -> nodeReasons.addAll(rejected.reasons());
                 case NETWORK, ADDRESS ->
-                        refused.reasons().forEach(reason -> nodes.add(refused.node().getName() + ": " + reason));
-                default -> rules.addAll(refused.reasons());
+                        rejected.reasons().forEach(reason -> nodeReasons.add(rejected.node().getName() + ": " + reason));
+                default -> sharedReasons.addAll(rejected.reasons());
             }
         }
-        String first = Stream.concat(rules.stream(), nodes.stream()).limit(MOST).collect(Collectors.joining("; "));
-        return first.isEmpty() ? "" : ": " + first + (rules.size() + nodes.size() > MOST ? "; …" : "");
+        String shown = Stream.concat(sharedReasons.stream(), nodeReasons.stream()).limit(MAX_REASONS).collect(Collectors.joining("; "));
+        return shown.isEmpty() ? "" : ": " + shown + (sharedReasons.size() + nodeReasons.size() > MAX_REASONS ? "; …" : "");
     }
 
     private Optional<String> holder(HostPort port, String nodeId) {
         return Stream.concat(
-                state.tasksOnNode(nodeId).stream().filter(TaskStates::occupies),
-                placedNow.getOrDefault(nodeId, List.of()).stream())
+                state.tasksOnNode(nodeId).stream().filter(TaskStates::occupiesNode),
+                placedByNode.getOrDefault(nodeId, List.of()).stream())
                 .filter(task -> state.demandOf(task).ports().contains(port))
                 .min(Comparator.comparing(Task::getServiceId).thenComparingInt(Task::getSlot))
                 .map(task -> state.service(task.getServiceId()).map(Service::getName).orElse("another service") + '.'

@@ -25,7 +25,7 @@ public final class JobRuns {
 
     static boolean isFinished(ClusterState state, Service job, Slot slot) {
         CurrentSpec current = new CurrentSpec(state, job);
-        return slot.tasks().stream().anyMatch(task -> current.inRun(task) && EffectiveTaskState.accomplished(state, task));
+        return slot.tasks().stream().anyMatch(task -> current.isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));
     }
 
     /**
@@ -41,8 +41,8 @@ public final class JobRuns {
     }
 
     public static boolean isStarted(ClusterState state, Task task) {
-        return EffectiveTaskState.serves(state, task)
-                && !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
+        return EffectiveTaskState.mayBeRunning(state, task)
+                && !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
     }
 
     /**
@@ -51,7 +51,7 @@ public final class JobRuns {
      */
     public static boolean isRunning(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task)
-                || (EffectiveTaskState.holds(state, task) && !EffectiveTaskState.unassigned(task) && task.getStatus().getError().isEmpty()
-                        && !EffectiveTaskState.waitsForRegistry(task) && (!task.hasRestart() || EffectiveTaskState.serves(state, task))));
+                || (EffectiveTaskState.holdsSlot(state, task) && !EffectiveTaskState.isUnassigned(task) && task.getStatus().getError().isEmpty()
+                        && !EffectiveTaskState.isWaitingForRegistry(task) && (!task.hasRestart() || EffectiveTaskState.mayBeRunning(state, task))));
     }
 }

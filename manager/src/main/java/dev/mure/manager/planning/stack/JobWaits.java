@@ -26,16 +26,16 @@ public final class JobWaits {
     private final ClusterState state;
     private final List<StackStep> steps;
     /** The job that holds back each step, by service name. */
-    private final SortedMap<String, String> holders = new TreeMap<>();
+    private final SortedMap<String, String> blockingJobs = new TreeMap<>();
 
     public JobWaits(ClusterState state, StackRolloutOrBuilder rollout, long nowMillis) {
         this.state = state;
         this.steps = List.copyOf(rollout.getStepsList());
-        boolean back = StackStates.rollback(rollout);
+        boolean rollback = StackStates.isRollback(rollout);
         for (StackStep job : steps) {
             // A deployment fails at the deadline; a rollback proceeds.
-            if (isRunning(job, rollout.getFailedService()) && !(back && isOverdue(job, nowMillis))) {
-                hold(job, back);
+            if (isRunning(job, rollout.getFailedService()) && !(rollback && isOverdue(job, nowMillis))) {
+                hold(job, rollback);
             }
         }
     }
@@ -46,8 +46,8 @@ public final class JobWaits {
     }
 
     /** Returns the name of the running job that the step must wait for, if any. */
-    public Optional<String> holder(StackStep step) {
-        return Optional.ofNullable(holders.get(step.getServiceName()));
+    public Optional<String> blockingJob(StackStep step) {
+        return Optional.ofNullable(blockingJobs.get(step.getServiceName()));
     }
 
     /**
@@ -82,46 +82,46 @@ public final class JobWaits {
                 .isPresent();
     }
 
-    private void hold(StackStep job, boolean back) {
+    private void hold(StackStep job, boolean rollback) {
         Set<String> held = dependencies(job);
-        boolean stops = job.getProgress() == Progress.WAITING && !job.getNext().getKeepsTasks();
-        if (stops && back) {
+        boolean stopsJob = job.getProgress() == Progress.WAITING && !job.getNext().getKeepsTasks();
+        if (stopsJob && rollback) {
             held.addAll(dependents(job));
-        } else if (stops) {
+        } else if (stopsJob) {
             // The new compose files no longer show whether the old job needs a service that is being pruned.
             steps.stream().filter(StackStep::getGoes).map(StackStep::getServiceName).forEach(held::add);
         }
-        if (stops) {
+        if (stopsJob) {
             held.add(job.getServiceName());
         }
         steps.stream()
                 .filter(step -> step.getProgress() == Progress.WAITING && !step.getNext().getKeepsTasks())
                 .map(StackStep::getServiceName)
                 // A service that does not exist yet can't interrupt anything.
-                .filter(name -> held.contains(name) && (back || state.serviceByName(name).isPresent()))
-                .forEach(name -> holders.putIfAbsent(name, job.getServiceName()));
+                .filter(name -> held.contains(name) && (rollback || state.serviceByName(name).isPresent()))
+                .forEach(name -> blockingJobs.putIfAbsent(name, job.getServiceName()));
     }
 
     /**
      * Returns the job's transitive dependencies. One pass is enough, because each step comes after its dependencies.
      */
     private Set<String> dependencies(StackStep job) {
-        Set<String> found = new TreeSet<>(job.getDependsOnList());
+        Set<String> names = new TreeSet<>(job.getDependsOnList());
         for (StackStep step : steps.reversed()) {
-            if (found.contains(step.getServiceName())) {
-                found.addAll(step.getDependsOnList());
+            if (names.contains(step.getServiceName())) {
+                names.addAll(step.getDependsOnList());
             }
         }
-        return found;
+        return names;
     }
 
     private Set<String> dependents(StackStep job) {
-        Set<String> found = new TreeSet<>(List.of(job.getServiceName()));
+        Set<String> names = new TreeSet<>(List.of(job.getServiceName()));
         for (StackStep step : steps) {
-            if (step.getDependsOnList().stream().anyMatch(found::contains)) {
-                found.add(step.getServiceName());
+            if (step.getDependsOnList().stream().anyMatch(names::contains)) {
+                names.add(step.getServiceName());
             }
         }
-        return found;
+        return names;
     }
 }

@@ -44,14 +44,14 @@ public final class ManualChanges {
      * @param specifiesReplicas true if the compose files set the replica count; if false, any count but the default is
      *     treated as set manually, even after further deployments
      */
-    public static DeployedSettings record(ServiceSpec stored, boolean namesReplicas) {
+    public static DeployedSettings record(ServiceSpec stored, boolean specifiesReplicas) {
         SortedMap<String, Long> settings = settings(stored);
-        if (!namesReplicas) {
+        if (!specifiesReplicas) {
             settings.remove(REPLICAS);
         }
         return DeployedSettings.newBuilder()
                 .addAllFingerprints(new TreeSet<>(settings.values()))
-                .setNamesReplicas(namesReplicas)
+                .setNamesReplicas(specifiesReplicas)
                 .build();
     }
 
@@ -60,21 +60,21 @@ public final class ManualChanges {
      *
      * @return paths as in a plan, or {@code secret NAME} for a secret's content
      */
-    public static List<String> overwritten(DeployedSettings deployed, ServiceSpec present, ServiceSpec next) {
+    public static List<String> overwritten(DeployedSettings deployed, ServiceSpec current, ServiceSpec next) {
         if (deployed.getFingerprintsCount() == 0) {
             return List.of();
         }
         Map<Long, Long> recorded = new TreeMap<>();
-        deployed.getFingerprintsList().forEach(print -> recorded.put(print >>> Integer.SIZE, print));
-        Map<String, Long> now = settings(present);
-        Map<String, Long> then = settings(next);
-        SortedSet<String> paths = new TreeSet<>(now.keySet());
-        paths.addAll(then.keySet());
+        deployed.getFingerprintsList().forEach(fingerprint -> recorded.put(fingerprint >>> Integer.SIZE, fingerprint));
+        Map<String, Long> currentSettings = settings(current);
+        Map<String, Long> nextSettings = settings(next);
+        SortedSet<String> paths = new TreeSet<>(currentSettings.keySet());
+        paths.addAll(nextSettings.keySet());
         return paths.stream()
-                .filter(path -> !Objects.equals(now.get(path), then.get(path)))
-                .filter(path -> !Objects.equals(now.get(path), recorded.get(crc(utf8(path)))))
+                .filter(path -> !Objects.equals(currentSettings.get(path), nextSettings.get(path)))
+                .filter(path -> !Objects.equals(currentSettings.get(path), recorded.get(crc(utf8(path)))))
                 // A secret that only one side has counts as a change of the list of secrets.
-                .filter(path -> !isContent(path) || (now.containsKey(path) && then.containsKey(path)))
+                .filter(path -> !isContent(path) || (currentSettings.containsKey(path) && nextSettings.containsKey(path)))
                 .toList();
     }
 

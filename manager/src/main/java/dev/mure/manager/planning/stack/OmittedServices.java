@@ -29,7 +29,7 @@ public final class OmittedServices {
      * @param service the name of the service in the compose files
      * @param fatal true if the deployment must be rejected; false if a warning is enough
      */
-    public record Conflict(String service, boolean refused, String message) {}
+    public record Conflict(String service, boolean fatal, String message) {}
 
     private OmittedServices() {}
 
@@ -43,58 +43,58 @@ public final class OmittedServices {
         steps.stream().filter(step -> !step.hasNext() && !step.getGoes())
                 .flatMap(step -> state.serviceByName(step.getServiceName()).stream())
                 .filter(service -> !(service.hasJob() && JobRuns.isFinished(state, service)))
-                .forEach(service -> omitted.put(service.getName(), ResourceHandovers.present(state, service.getName())));
+                .forEach(service -> omitted.put(service.getName(), ResourceHandovers.currentSpec(state, service.getName())));
         List<Conflict> conflicts = new ArrayList<>();
         for (StackStep step : steps.stream().filter(StackStep::hasNext).toList()) {
-            ServiceSpec present = ResourceHandovers.present(state, step.getServiceName());
+            ServiceSpec current = ResourceHandovers.currentSpec(state, step.getServiceName());
             omitted.forEach((name, spec) -> {
-                Pair pair = new Pair(step.getNext().getSpec(), present, name, spec, inactive.contains(name));
-                pair.ports(conflicts);
-                pair.volumes(conflicts);
+                Pair pair = new Pair(step.getNext().getSpec(), current, name, spec, inactive.contains(name));
+                pair.checkPorts(conflicts);
+                pair.checkVolumes(conflicts);
             });
         }
         return conflicts;
     }
 
     /** A service from the compose files, with its next and current spec, paired with an omitted service. */
-    private record Pair(ServiceSpec next, ServiceSpec present, String name, ServiceSpec omitted, boolean inactive) {
+    private record Pair(ServiceSpec next, ServiceSpec current, String name, ServiceSpec omitted, boolean inactive) {
 
         /**
          * Reports shared ports. The scheduler keeps tasks with the same host port apart, so that only needs a warning;
          * any overlap with an ingress port is fatal.
          */
-        void ports(List<Conflict> conflicts) {
+        void checkPorts(List<Conflict> conflicts) {
             SortedSet<HostPort> shared = ResourceHandovers.ports(next);
             shared.retainAll(ResourceHandovers.ports(omitted));
             for (HostPort port : shared) {
                 boolean ingress = isIngress(next, port) || isIngress(omitted, port);
-                if (ingress || !ResourceHandovers.ports(present).contains(port)) {
+                if (ingress || !ResourceHandovers.ports(current).contains(port)) {
                     conflicts.add(new Conflict(next.getName(), ingress,
-                            "publish: port " + port.number() + " is already in use by " + other()));
+                            "publish: port " + port.number() + " is already in use by " + describeOmitted()));
                 }
             }
         }
 
-        void volumes(List<Conflict> conflicts) {
+        void checkVolumes(List<Conflict> conflicts) {
             for (Mount mount : mounts(next)) {
                 String source = mount.getSource();
-                List<Mount> others = mounts(omitted).stream().filter(one -> one.getSource().equals(source)).toList();
-                boolean otherWrites = others.stream().anyMatch(one -> !one.getReadOnly());
+                List<Mount> others = mounts(omitted).stream().filter(candidate -> candidate.getSource().equals(source)).toList();
+                boolean otherWrites = others.stream().anyMatch(candidate -> !candidate.getReadOnly());
                 if (others.isEmpty() || (mount.getReadOnly() && !otherWrites)
-                        || mounts(present).stream().anyMatch(one -> one.getSource().equals(source))) {
+                        || mounts(current).stream().anyMatch(candidate -> candidate.getSource().equals(source))) {
                     continue;
                 }
                 String volume = (mount.getType() == Mount.Type.BIND ? "bind mount " : "volume ") + source;
-                boolean renamed = !present.hasTask() && !inactive && !mount.getReadOnly() && otherWrites
-                        && image(next).isOfRepository(image(omitted));
+                boolean renamed = !current.hasTask() && !inactive && !mount.getReadOnly() && otherWrites
+                        && image(next).hasSameRepository(image(omitted));
                 conflicts.add(new Conflict(next.getName(), renamed, renamed
-                        ? "would write to " + volume + " at the same time as " + other()
+                        ? "would write to " + volume + " at the same time as " + describeOmitted()
                                 + ", or list both services to run both"
-                        : "shares " + volume + " with " + other()));
+                        : "shares " + volume + " with " + describeOmitted()));
             }
         }
 
-        private String other() {
+        private String describeOmitted() {
             return "service " + name + (inactive
                     ? ", whose profile is not active: 'mure service rm " + name + "' removes it"
                     : ", which is in no file: deploy with --prune to remove it");

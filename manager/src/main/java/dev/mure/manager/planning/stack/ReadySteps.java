@@ -18,8 +18,8 @@ public final class ReadySteps {
 
     private final ClusterState state;
     private final List<StackStep> steps;
-    private final boolean back;
-    private final JobWaits jobs;
+    private final boolean rollback;
+    private final JobWaits jobWaits;
     private final SortedMap<String, StackStep> byName = new TreeMap<>();
     /** The unfinished dependencies of each service, including those reached through unchanged services. */
     private final SortedMap<String, List<String>> dependencies = new TreeMap<>();
@@ -29,24 +29,24 @@ public final class ReadySteps {
      *
      * @param rollout a rollout whose steps are in {@link StackOrder}
      */
-    public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobs) {
+    public ReadySteps(ClusterState state, StackRolloutOrBuilder rollout, JobWaits jobWaits) {
         this.state = state;
         this.steps = List.copyOf(rollout.getStepsList());
-        this.back = StackStates.rollback(rollout);
-        this.jobs = jobs;
+        this.rollback = StackStates.isRollback(rollout);
+        this.jobWaits = jobWaits;
         for (StackStep step : steps) {
             byName.put(step.getServiceName(), step);
-            dependencies.put(step.getServiceName(), back
+            dependencies.put(step.getServiceName(), rollback
                     ? List.of()
-                    : named(step.getDependsOnList())
-                            .flatMap(other -> isOpen(other) ? Stream.of(other.getServiceName()) : dependencies(other))
+                    : stepsNamed(step.getDependsOnList())
+                            .flatMap(other -> isUnfinished(other) ? Stream.of(other.getServiceName()) : dependencies(other))
                             .distinct()
                             .toList());
         }
     }
 
     /** True if the step is waiting or in progress. */
-    public static boolean isOpen(StackStep step) {
+    public static boolean isUnfinished(StackStep step) {
         return step.getProgress() == Progress.WAITING || step.getProgress() == Progress.UNDER_WAY;
     }
 
@@ -54,26 +54,26 @@ public final class ReadySteps {
      * Returns the services that the step waits for. An empty list allows the step to start, unless {@link JobWaits}
      * holds it back.
      */
-    public List<String> awaited(StackStep step) {
-        if (back && StackRollbackPlan.isUnfinishedJob(state, step)) {
+    public List<String> awaitedServices(StackStep step) {
+        if (rollback && StackRollbackPlan.isUnfinishedJob(state, step)) {
             return List.of();
         }
         if (!step.getGoes()) {
             // A port is free once its previous owner's step has started; a volume is free once that service's tasks
             // have stopped.
-            Stream<String> givers = named(step.getTakesOverFromList())
-                    .filter(giver -> giver.getGoes() ? isOpen(giver) : giver.getProgress() == Progress.WAITING)
+            Stream<String> previousOwners = stepsNamed(step.getTakesOverFromList())
+                    .filter(owner -> owner.getGoes() ? isUnfinished(owner) : owner.getProgress() == Progress.WAITING)
                     .map(StackStep::getServiceName);
-            return Stream.concat(dependencies(step), givers).distinct().toList();
+            return Stream.concat(dependencies(step), previousOwners).distinct().toList();
         }
         // A service that is being removed serves as long as possible: until all other steps are done, or until the
         // first step that takes over from it is due.
         return steps.stream()
-                .filter(taker -> taker.getTakesOverFromList().contains(step.getServiceName()))
+                .filter(newOwner -> newOwner.getTakesOverFromList().contains(step.getServiceName()))
                 .findFirst()
                 .map(this::dependencies)
-                .orElseGet(() -> steps.stream().filter(other -> !other.getGoes() && isOpen(other))
-                        .filter(other -> !back || jobs.holder(other).isEmpty()
+                .orElseGet(() -> steps.stream().filter(other -> !other.getGoes() && isUnfinished(other))
+                        .filter(other -> !rollback || jobWaits.blockingJob(other).isEmpty()
                                 || other.getDependsOnList().contains(step.getServiceName()))
                         .map(StackStep::getServiceName))
                 .toList();
@@ -83,7 +83,7 @@ public final class ReadySteps {
         return dependencies.getOrDefault(step.getServiceName(), List.of()).stream();
     }
 
-    private Stream<StackStep> named(List<String> names) {
+    private Stream<StackStep> stepsNamed(List<String> names) {
         return names.stream().flatMap(name -> Optional.ofNullable(byName.get(name)).stream());
     }
 }

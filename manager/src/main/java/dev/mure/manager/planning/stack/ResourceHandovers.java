@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  */
 public final class ResourceHandovers {
 
-    private final SortedMap<HostPort, String> ports = new TreeMap<>();
-    private final SortedMap<String, List<String>> volumes = new TreeMap<>();
+    private final SortedMap<HostPort, String> releasedPorts = new TreeMap<>();
+    private final SortedMap<String, List<String>> releasedVolumes = new TreeMap<>();
     private final ClusterState state;
 
     private ResourceHandovers(ClusterState state) {
@@ -34,38 +34,38 @@ public final class ResourceHandovers {
     }
 
     /** Returns the steps, each annotated with the services that it takes over from. */
-    public static List<StackStep> noted(ClusterState state, List<StackStep> steps) {
+    public static List<StackStep> annotate(ClusterState state, List<StackStep> steps) {
         ResourceHandovers handovers = new ResourceHandovers(state);
-        steps.stream().filter(step -> step.getGoes() || step.hasNext()).forEach(handovers::giveUp);
+        steps.stream().filter(step -> step.getGoes() || step.hasNext()).forEach(handovers::recordReleases);
         return steps.stream()
-                .map(step -> step.toBuilder().addAllTakesOverFrom(handovers.givers(step)).build())
+                .map(step -> step.toBuilder().addAllTakesOverFrom(handovers.previousOwners(step)).build())
                 .toList();
     }
 
-    private void giveUp(StackStep step) {
-        ServiceSpec present = present(state, step.getServiceName());
-        SortedSet<HostPort> kept = ports(step.getNext().getSpec());
-        ports(present).stream().filter(port -> !kept.contains(port))
-                .forEach(port -> ports.put(port, step.getServiceName()));
+    private void recordReleases(StackStep step) {
+        ServiceSpec current = currentSpec(state, step.getServiceName());
+        SortedSet<HostPort> retained = ports(step.getNext().getSpec());
+        ports(current).stream().filter(port -> !retained.contains(port))
+                .forEach(port -> releasedPorts.put(port, step.getServiceName()));
         if (step.getGoes()) {
-            volumes(present).forEach(
-                    volume -> volumes.computeIfAbsent(volume, _ -> new ArrayList<>()).add(step.getServiceName()));
+            writableVolumes(current).forEach(
+                    volume -> releasedVolumes.computeIfAbsent(volume, _ -> new ArrayList<>()).add(step.getServiceName()));
         }
     }
 
-    private List<String> givers(StackStep step) {
+    private List<String> previousOwners(StackStep step) {
         ServiceSpec next = step.getNext().getSpec();
-        List<String> shared = volumes(present(state, step.getServiceName()));
+        List<String> alreadyMounted = writableVolumes(currentSpec(state, step.getServiceName()));
         return Stream.concat(
-                ports(next).stream().flatMap(port -> Optional.ofNullable(ports.get(port)).stream()),
-                volumes(next).stream().filter(volume -> !shared.contains(volume))
-                        .flatMap(volume -> volumes.getOrDefault(volume, List.of()).stream()))
+                ports(next).stream().flatMap(port -> Optional.ofNullable(releasedPorts.get(port)).stream()),
+                writableVolumes(next).stream().filter(volume -> !alreadyMounted.contains(volume))
+                        .flatMap(volume -> releasedVolumes.getOrDefault(volume, List.of()).stream()))
                 .distinct()
                 .toList();
     }
 
     /** Returns the part of a service's current spec that contains its ports and volumes. */
-    static ServiceSpec present(ClusterState state, String name) {
+    static ServiceSpec currentSpec(ClusterState state, String name) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         Optional<Service> service = state.serviceByName(name);
         service.map(Service::getEndpoint).ifPresent(spec::setEndpoint);
@@ -81,7 +81,7 @@ public final class ResourceHandovers {
     }
 
     /** Returns the sources of the writable named volumes and bind mounts. */
-    private static List<String> volumes(ServiceSpec spec) {
+    private static List<String> writableVolumes(ServiceSpec spec) {
         return spec.getTask().getContainer().getMountsList().stream()
                 .filter(mount -> !mount.getSource().isEmpty() && !mount.getReadOnly())
                 .map(Mount::getSource)

@@ -18,32 +18,32 @@ import java.util.stream.Stream;
  * @param steps the steps that could be ordered
  * @param cycle services that wait for each other, as {@code a, b, a}; empty if there is no cycle
  */
-public record StackOrder(List<StackStep> steps, List<String> circle) {
+public record StackOrder(List<StackStep> steps, List<String> cycle) {
 
     public static StackOrder of(List<StackStep> unordered) {
-        Map<String, StackStep> open = new TreeMap<>();
-        unordered.forEach(step -> open.put(step.getServiceName(), step));
+        Map<String, StackStep> remaining = new TreeMap<>();
+        unordered.forEach(step -> remaining.put(step.getServiceName(), step));
         List<StackStep> ordered = new ArrayList<>();
         List<String> path = new ArrayList<>();
-        for (StackStep first : unordered.stream().sorted(Comparator.comparing(StackStep::getGoes)).toList()) {
-            if (open.containsKey(first.getServiceName())) {
-                path.add(first.getServiceName());
+        for (StackStep root : unordered.stream().sorted(Comparator.comparing(StackStep::getGoes)).toList()) {
+            if (remaining.containsKey(root.getServiceName())) {
+                path.add(root.getServiceName());
             }
             while (!path.isEmpty()) {
-                StackStep step = Objects.requireNonNull(open.get(path.getLast()));
-                Optional<String> earlier =
+                StackStep step = Objects.requireNonNull(remaining.get(path.getLast()));
+                Optional<String> prerequisite =
                         Stream.concat(step.getDependsOnList().stream(), step.getTakesOverFromList().stream())
-                                .filter(open::containsKey)
+                                .filter(remaining::containsKey)
                                 .findFirst();
-                if (earlier.isEmpty()) {
-                    open.remove(path.removeLast());
+                if (prerequisite.isEmpty()) {
+                    remaining.remove(path.removeLast());
                     ordered.add(step);
                     continue;
                 }
-                int again = path.indexOf(earlier.get());
-                path.add(earlier.get());
-                if (again >= 0) {
-                    return new StackOrder(ordered, path.subList(again, path.size()));
+                int cycleStart = path.indexOf(prerequisite.get());
+                path.add(prerequisite.get());
+                if (cycleStart >= 0) {
+                    return new StackOrder(ordered, path.subList(cycleStart, path.size()));
                 }
             }
         }

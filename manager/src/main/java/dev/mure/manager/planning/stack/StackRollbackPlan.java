@@ -13,14 +13,14 @@ public final class StackRollbackPlan {
     private StackRollbackPlan() {}
 
     public static List<StackStep> of(ClusterState state, List<StackStep> steps) {
-        List<StackStep> back = steps.stream().map(step -> of(state, step)).toList();
-        List<StackStep> handed = ResourceHandovers.noted(state, back);
+        List<StackStep> rollbackSteps = steps.stream().map(step -> of(state, step)).toList();
+        List<StackStep> withHandovers = ResourceHandovers.annotate(state, rollbackSteps);
         // If the handovers form a cycle, drop them: the steps are then rejected with a port conflict instead of waiting
         // for each other.
-        boolean possible =
-                StackOrder.of(handed.stream().map(step -> step.toBuilder().clearDependsOn().build()).toList())
-                        .circle().isEmpty();
-        return (possible ? handed : back).stream().map(step -> step.toBuilder().clearNext().build()).toList();
+        boolean acyclic =
+                StackOrder.of(withHandovers.stream().map(step -> step.toBuilder().clearDependsOn().build()).toList())
+                        .cycle().isEmpty();
+        return (acyclic ? withHandovers : rollbackSteps).stream().map(step -> step.toBuilder().clearNext().build()).toList();
     }
 
     private static StackStep of(ClusterState state, StackStep forward) {

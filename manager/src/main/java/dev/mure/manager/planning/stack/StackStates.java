@@ -18,13 +18,13 @@ public final class StackStates {
     private StackStates() {}
 
     /** True if the deployment or rollback is advancing on its own. */
-    public static boolean underWay(StackRollout rollout) {
+    public static boolean isInProgress(StackRollout rollout) {
         return rollout.getState() == RolloutState.ROLLOUT_STATE_UPDATING
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
     }
 
     /** True if the rollout is a rollback, whether in progress, paused or completed. */
-    public static boolean rollback(StackRolloutOrBuilder rollout) {
+    public static boolean isRollback(StackRolloutOrBuilder rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED, ROLLOUT_STATE_ROLLBACK_COMPLETED ->
                     true;
@@ -47,7 +47,7 @@ public final class StackStates {
      */
     public static Optional<StackRollout> rollbackTarget(Stack stack) {
         StackRollout last = stack.getRollout();
-        return underWay(last) || last.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
+        return isInProgress(last) || last.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED
                 ? Optional.of(last)
                 : lastCompleted(stack).filter(rollout -> rollout.getStepsList().stream()
                         .anyMatch(step -> !step.getFilesOnly() && (step.hasBefore() || !step.getTouched())));
@@ -63,10 +63,10 @@ public final class StackStates {
 
     /** Returns each service's dependencies according to the compose files that are currently in effect. */
     public static SortedMap<String, List<String>> dependencies(Stack stack) {
-        StackRollout holding =
-                rollback(stack.getRollout()) && stack.hasPrevious() ? stack.getPrevious() : stack.getRollout();
+        StackRollout effective =
+                isRollback(stack.getRollout()) && stack.hasPrevious() ? stack.getPrevious() : stack.getRollout();
         SortedMap<String, List<String>> dependencies = new TreeMap<>();
-        holding.getStepsList().stream().filter(step -> !step.getGoes() && step.getDependsOnCount() > 0)
+        effective.getStepsList().stream().filter(step -> !step.getGoes() && step.getDependsOnCount() > 0)
                 .forEach(step -> dependencies.put(step.getServiceName(), step.getDependsOnList()));
         return dependencies;
     }

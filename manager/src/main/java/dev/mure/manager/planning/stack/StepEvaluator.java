@@ -44,16 +44,16 @@ public final class StepEvaluator {
      * With the default restart delays this many restarts take over a minute, enough for a running database to become
      * ready for its clients.
      */
-    private static final int CRASH_LOOP = 5;
+    private static final int CRASH_LOOP_RESTARTS = 5;
 
     private final ClusterState state;
-    private final boolean back;
+    private final boolean rollback;
     private final long nowMillis;
     private final long lastDoneMillis;
 
     private StepEvaluator(ClusterState state, StackRollout rollout, long nowMillis) {
         this.state = state;
-        this.back = StackStates.rollback(rollout);
+        this.rollback = StackStates.isRollback(rollout);
         this.nowMillis = nowMillis;
         this.lastDoneMillis = rollout.getStepsList().stream().filter(step -> step.getProgress() == Progress.DONE)
                 .mapToLong(StackStep::getClockMillis).max().orElse(0);
@@ -63,39 +63,39 @@ public final class StepEvaluator {
      * Returns the status of each in-progress step, by service name. Compose files written for Swarm rely on restarts
      * instead of a start order, so a crash loop fails the deployment only when no other step can make progress.
      */
-    public static SortedMap<String, StepStatus> judge(ClusterState state, StackRollout rollout, long nowMillis) {
-        StepEvaluator judge = new StepEvaluator(state, rollout, nowMillis);
+    public static SortedMap<String, StepStatus> evaluate(ClusterState state, StackRollout rollout, long nowMillis) {
+        StepEvaluator evaluator = new StepEvaluator(state, rollout, nowMillis);
         SortedMap<String, StepStatus> statuses = new TreeMap<>();
         rollout.getStepsList().stream().filter(step -> step.getProgress() == Progress.UNDER_WAY)
-                .forEach(step -> statuses.put(step.getServiceName(), judge.of(step)));
+                .forEach(step -> statuses.put(step.getServiceName(), evaluator.statusOf(step)));
         if (statuses.values().stream().allMatch(status -> status.kind() == Kind.CRASHING)) {
-            statuses.replaceAll((_, status) -> new StepStatus(Kind.FAILED, status.words(), status.failure()));
+            statuses.replaceAll((_, status) -> new StepStatus(Kind.FAILED, status.message(), status.failure()));
         }
         return statuses;
     }
 
-    private StepStatus of(StackStep step) {
+    private StepStatus statusOf(StackStep step) {
         if (step.getGoes()) {
-            return hasStopped(step.getServiceName()) ? StepStatus.GOOD : new StepStatus(Kind.UNDER_WAY, "");
+            return hasStopped(step.getServiceName()) ? StepStatus.HEALTHY : new StepStatus(Kind.IN_PROGRESS, "");
         }
-        Optional<Service> found = state.serviceByName(step.getServiceName());
-        if (found.isEmpty()) {
+        Optional<Service> existing = state.serviceByName(step.getServiceName());
+        if (existing.isEmpty()) {
             return step.getFilesOnly()
-                    ? StepStatus.GOOD
+                    ? StepStatus.HEALTHY
                     : new StepStatus(Kind.FAILED, step.getServiceName() + " was removed meanwhile");
         }
-        Service service = found.get();
-        Optional<StepStatus> byRollout = state.rollout(service.getId())
+        Service service = existing.get();
+        Optional<StepStatus> fromRollout = state.rollout(service.getId())
                 .filter(rollout -> rollout.getToRevision() == service.getRevision())
-                .flatMap(rollout -> byRollout(step, service, rollout));
-        if (byRollout.isPresent()) {
-            return byRollout.get();
+                .flatMap(rollout -> statusFromRollout(step, service, rollout));
+        if (fromRollout.isPresent()) {
+            return fromRollout.get();
         }
-        StepStatus status = !back && startsNothing(step, service)
-                ? StepStatus.GOOD
-                : failedTakeover(step, service).orElseGet(() -> bySlots(step, service));
+        StepStatus status = !rollback && startsNothing(step, service)
+                ? StepStatus.HEALTHY
+                : failedTakeover(step, service).orElseGet(() -> statusFromSlots(step, service));
         boolean tolerated = service.getUpdate().getFailureAction() == UpdateConfig.FailureAction.CONTINUE;
-        return tolerated && status.kind() != Kind.UNDER_WAY ? StepStatus.GOOD : status;
+        return tolerated && status.kind() != Kind.IN_PROGRESS ? StepStatus.HEALTHY : status;
     }
 
     /**
@@ -103,7 +103,7 @@ public final class StepEvaluator {
      * meanwhile.
      */
     private Optional<StepStatus> failedTakeover(StackStep step, Service service) {
-        if (back || step.hasBefore() || step.getTakesOverFromCount() == 0 || service.hasJob()) {
+        if (rollback || step.hasBefore() || step.getTakesOverFromCount() == 0 || service.hasJob()) {
             return Optional.empty();
         }
         return state.tasksOfService(service.getId()).stream()
@@ -117,7 +117,7 @@ public final class StepEvaluator {
         return state.services().stream()
                 .filter(service -> service.getRemoved() && service.getName().equals(name))
                 .flatMap(service -> state.tasksOfService(service.getId()).stream())
-                .allMatch(task -> EffectiveTaskState.released(state, task));
+                .allMatch(task -> EffectiveTaskState.isReleased(state, task));
     }
 
     /** True if the step starts no tasks. A change of labels or a scale-down must not be blamed for earlier failures. */
@@ -128,78 +128,78 @@ public final class StepEvaluator {
     }
 
     /** Returns the status that the service's rollout implies; empty if that rollout ended before the step started. */
-    private Optional<StepStatus> byRollout(StackStep step, Service service, Rollout rollout) {
-        boolean turned = !back && RolloutStates.rollback(rollout) && service.getRevision() != step.getRevision();
-        boolean stopped = RolloutStates.paused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
+    private Optional<StepStatus> statusFromRollout(StackStep step, Service service, Rollout rollout) {
+        boolean rolledBack = !rollback && RolloutStates.isRollback(rollout) && service.getRevision() != step.getRevision();
+        boolean pausedByFailure = RolloutStates.isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
                 || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
-        if (turned || stopped) {
+        if (rolledBack || pausedByFailure) {
             return Optional.of(rollout.hasFailure()
                     ? failed(Kind.FAILED, service, rollout.getFailure())
                     : new StepStatus(Kind.FAILED, service.getName() + ": " + rollout.getMessage()));
         }
-        if (RolloutStates.paused(rollout)) {
+        if (RolloutStates.isPaused(rollout)) {
             return Optional.of(new StepStatus(Kind.PAUSED, rollout.getMessage()));
         }
-        if (RolloutStates.underWay(rollout)) {
-            return Optional.of(new StepStatus(Kind.UNDER_WAY,
+        if (RolloutStates.isInProgress(rollout)) {
+            return Optional.of(new StepStatus(Kind.IN_PROGRESS,
                     new RolloutViews(state, nowMillis).of(service, rollout).getWaitingForList().stream().findFirst()
                             .orElse("")));
         }
-        return Optional.of(StepStatus.GOOD).filter(_ -> rollout.getStartedClockMillis() >= step.getClockMillis());
+        return Optional.of(StepStatus.HEALTHY).filter(_ -> rollout.getStartedClockMillis() >= step.getClockMillis());
     }
 
-    private StepStatus bySlots(StackStep step, Service service) {
+    private StepStatus statusFromSlots(StackStep step, Service service) {
         List<Slot> slots = Slot.existingOf(state, service.getId());
         CurrentSpec current = new CurrentSpec(state, service);
-        List<Slot> open = slots.stream().filter(slot -> !isDone(service, current, slot)).toList();
-        if (!open.isEmpty()) {
-            return unfinished(step, service, slots, open);
+        List<Slot> unfinishedSlots = slots.stream().filter(slot -> !isDone(service, current, slot)).toList();
+        if (!unfinishedSlots.isEmpty()) {
+            return statusOfUnfinished(step, service, slots, unfinishedSlots);
         }
-        boolean planned = service.hasGlobal()
-                ? !slots.isEmpty() || !GlobalPlanner.hasNodes(state, service)
+        boolean allSlotsCreated = service.hasGlobal()
+                ? !slots.isEmpty() || !GlobalPlanner.hasEligibleNodes(state, service)
                 : slots.size() == service.getReplicated().getReplicas();
-        boolean watched = !service.hasJob() && !slots.isEmpty()
+        boolean monitoring = !service.hasJob() && !slots.isEmpty()
                 && state.currentRevision(service).filter(Revision::getStable).isEmpty();
-        return planned && !watched ? StepStatus.GOOD : new StepStatus(Kind.UNDER_WAY, watched ? "being watched" : "");
+        return allSlotsCreated && !monitoring ? StepStatus.HEALTHY : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being watched" : "");
     }
 
     private boolean isDone(Service service, CurrentSpec current, Slot slot) {
         return service.hasJob()
                 ? JobRuns.isFinished(state, service, slot)
-                : slot.tasks().stream().filter(current::clean)
-                        .anyMatch(task -> EffectiveTaskState.accomplished(state, task) || isAtWork(task));
+                : slot.tasks().stream().filter(current::isUpToDate)
+                        .anyMatch(task -> EffectiveTaskState.hasSucceeded(state, task) || isActive(task));
     }
 
-    private boolean isAtWork(Task task) {
-        return EffectiveTaskState.holds(state, task) && TaskStates.running(task);
+    private boolean isActive(Task task) {
+        return EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task);
     }
 
-    private StepStatus unfinished(StackStep step, Service service, List<Slot> slots, List<Slot> open) {
+    private StepStatus statusOfUnfinished(StackStep step, Service service, List<Slot> slots, List<Slot> unfinishedSlots) {
         Optional<StepStatus> failure =
-                open.stream().flatMap(slot -> failure(service, slot).stream())
+                unfinishedSlots.stream().flatMap(slot -> failure(service, slot).stream())
                         .max(Comparator.comparing(StepStatus::kind));
-        Task task = open.getFirst().tasks().getLast();
-        String trouble = new TaskProblem(state).orError(task);
+        Task task = unfinishedSlots.getFirst().tasks().getLast();
+        String problem = new TaskProblem(state).describeOrError(task);
         StepStatus status = failure.orElseGet(
-                () -> new StepStatus(Kind.UNDER_WAY,
-                        trouble.isEmpty() ? "" : SlotName.of(state, task) + ": " + trouble));
-        long since = Math.max(step.getClockMillis(), service.hasJob() ? lastAtWork(slots) : 0);
+                () -> new StepStatus(Kind.IN_PROGRESS,
+                        problem.isEmpty() ? "" : SlotName.of(state, task) + ": " + problem));
+        long since = Math.max(step.getClockMillis(), service.hasJob() ? lastActiveMillis(slots) : 0);
         long deadline = UpdatePolicy.of(service, SpecDefaults.complete(service.getUpdate()), 1).progressDeadline(since);
         if (nowMillis < deadline || status.kind() == Kind.FAILED) {
             return status;
         }
-        return new StepStatus(Kind.FAILED, service.getName() + " does not run after " + TimeText.left(nowMillis - since)
-                + (status.words().isEmpty() ? "" : ": " + status.words()), status.failure());
+        return new StepStatus(Kind.FAILED, service.getName() + " does not run after " + TimeText.remaining(nowMillis - since)
+                + (status.message().isEmpty() ? "" : ": " + status.message()), status.failure());
     }
 
     /**
      * Returns the last time at which the job was active. A running job has no deadline, because aborting a migration
      * halfway does more harm than waiting.
      */
-    private long lastAtWork(List<Slot> slots) {
+    private long lastActiveMillis(List<Slot> slots) {
         return slots.stream().flatMap(slot -> slot.tasks().stream())
-                .filter(task -> isAtWork(task) || EffectiveTaskState.accomplished(state, task))
-                .mapToLong(task -> isAtWork(task) ? nowMillis : task.getStatus().getClockMillis())
+                .filter(task -> isActive(task) || EffectiveTaskState.hasSucceeded(state, task))
+                .mapToLong(task -> isActive(task) ? nowMillis : task.getStatus().getClockMillis())
                 .max().orElse(0);
     }
 
@@ -207,17 +207,17 @@ public final class StepEvaluator {
      * Returns the status that the slot's last attempt implies, if that attempt failed and the next one has not started.
      */
     private Optional<StepStatus> failure(Service service, Slot slot) {
-        if (slot.tasks().stream().anyMatch(task -> EffectiveTaskState.serves(state, task))) {
+        if (slot.tasks().stream().anyMatch(task -> EffectiveTaskState.mayBeRunning(state, task))) {
             return Optional.empty();
         }
         return slot.tasks().stream()
                 .filter(task -> hasFailed(service, task))
                 .reduce((older, newer) -> newer)
-                .map(task -> failed(weight(slot, task), service, report(task)));
+                .map(task -> failed(severity(slot, task), service, report(task)));
     }
 
     private boolean hasFailed(Service service, Task task) {
-        return TaskStates.ended(task) && new CurrentSpec(state, service).inRun(task)
+        return TaskStates.isTerminal(task) && new CurrentSpec(state, service).isInCurrentRun(task)
                 && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN
                 && new FailureRule(state).isFailure(task);
     }
@@ -228,12 +228,12 @@ public final class StepEvaluator {
                 : failed.getStatus().getError());
     }
 
-    private Kind weight(Slot slot, Task failed) {
-        if (slot.wanted().isEmpty() || failed.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE) {
+    private Kind severity(Slot slot, Task failed) {
+        if (slot.desiredTasks().isEmpty() || failed.getStatus().getFailure() == FailureKind.FAILURE_KIND_IMAGE) {
             return Kind.FAILED;
         }
         return failed.getStatus().getClockMillis() >= lastDoneMillis
-                && slot.wanted().getLast().getRestart().getInARow() >= CRASH_LOOP ? Kind.CRASHING : Kind.UNDER_WAY;
+                && slot.desiredTasks().getLast().getRestart().getInARow() >= CRASH_LOOP_RESTARTS ? Kind.CRASHING : Kind.IN_PROGRESS;
     }
 
     private static StepStatus failed(Kind kind, Service service, RolloutFailure failure) {

@@ -9,20 +9,20 @@ import java.util.Optional;
  * @param message the reason why the service is waiting or has failed; empty otherwise
  * @param failure the failure report with the task's last output; empty unless a task failed
  */
-public record StepStatus(Kind kind, String words, Optional<RolloutFailure> failure) {
+public record StepStatus(Kind kind, String message, Optional<RolloutFailure> failure) {
 
     /** The state of the step. */
     public enum Kind {
-        UNDER_WAY,
+        IN_PROGRESS,
         /** The service's update is paused until a user resumes it. */
         PAUSED,
         /** The service is in a crash loop, possibly only because it needs another service that is not deployed yet. */
-        CRASHING, GOOD, FAILED
+        CRASHING, HEALTHY, FAILED
     }
 
-    static final StepStatus GOOD = new StepStatus(Kind.GOOD, "");
+    static final StepStatus HEALTHY = new StepStatus(Kind.HEALTHY, "");
 
-    public StepStatus(Kind kind, String words) {
-        this(kind, words, Optional.empty());
+    public StepStatus(Kind kind, String message) {
+        this(kind, message, Optional.empty());
     }
 }

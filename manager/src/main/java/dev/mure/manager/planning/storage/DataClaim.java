@@ -16,7 +16,7 @@ public sealed interface DataClaim {
     boolean overlaps(DataClaim other);
 
     /** Returns, for example, {@code volume pg} or {@code /srv/db}. */
-    String text();
+    String describe();
 
     /** A named volume. */
     record Volume(String name) implements DataClaim {
@@ -26,7 +26,7 @@ public sealed interface DataClaim {
         }
 
         @Override
-        public String text() {
+        public String describe() {
             return "volume " + name;
         }
     }
@@ -56,7 +56,7 @@ public sealed interface DataClaim {
         }
 
         @Override
-        public String text() {
+        public String describe() {
             return "/" + String.join("/", segments);
         }
     }
@@ -66,17 +66,17 @@ public sealed interface DataClaim {
      *
      * @param expand expands the templates in a mount source
      */
-    static List<DataClaim> of(TaskSpec spec, UnaryOperator<String> fillIn) {
+    static List<DataClaim> of(TaskSpec spec, UnaryOperator<String> expand) {
         List<DataClaim> claims = new ArrayList<>();
         for (Mount mount : spec.getContainer().getMountsList()) {
             if (mount.getType() == Mount.Type.BIND && !mount.getReadOnly()) {
-                claims.add(HostPath.of(fillIn.apply(mount.getSource())));
+                claims.add(HostPath.of(expand.apply(mount.getSource())));
             } else if (mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty()) {
-                claims.add(new Volume(fillIn.apply(mount.getSource())));
+                claims.add(new Volume(expand.apply(mount.getSource())));
                 // The local driver's options can make a volume an alias of a directory or a device.
                 mount.getVolumeOptions().getDriverConfig().getOptionsList().stream()
                         .filter(option -> !mount.getReadOnly() && isLocalDevice(option))
-                        .forEach(device -> claims.add(HostPath.of(fillIn.apply(device.getValue()))));
+                        .forEach(device -> claims.add(HostPath.of(expand.apply(device.getValue()))));
             }
         }
         return claims;

@@ -35,38 +35,38 @@ public final class DataLocator {
     private record RevisionId(String serviceId, long number) {}
 
     /** A spec's node-local volumes, and whether its tasks may start away from their data. */
-    private record Wishes(List<String> volumes, boolean elsewhere) {
-        private static final Wishes NONE = new Wishes(List.of(), true);
+    private record VolumeNeeds(List<String> volumes, boolean mayStartElsewhere) {
+        private static final VolumeNeeds NONE = new VolumeNeeds(List.of(), true);
     }
 
     /** Indexes the slots that ran with one volume, and their nodes. */
-    private static final class Whereabouts {
-        private final Map<SlotKey, String> homes = new HashMap<>();
+    private static final class VolumeLocations {
+        private final Map<SlotKey, String> nodeBySlot = new HashMap<>();
         private final Map<String, Set<String>> servicesByNode = new HashMap<>();
         private final Map<SlotKey, Set<String>> releasedFrom = new HashMap<>();
         private final SortedSet<String> deleting = new TreeSet<>();
 
-        Whereabouts(List<VolumeHolder> holders) {
+        VolumeLocations(List<VolumeHolder> holders) {
             for (VolumeHolder holder : holders) {
                 if (holder.getDeleting()) {
                     deleting.add(holder.getNodeId());
                 }
                 holder.getReleasedSlotsList()
-                        .forEach(slot -> releasedFrom.computeIfAbsent(slot, none -> new HashSet<>())
+                        .forEach(slot -> releasedFrom.computeIfAbsent(slot, key -> new HashSet<>())
                                 .add(holder.getNodeId()));
                 holder.getSlotsList()
                         .stream()
                         .filter(slot -> binds(holder.getNodeId(), slot))
-                        .forEach(slot -> homes.put(slot, holder.getNodeId()));
+                        .forEach(slot -> nodeBySlot.put(slot, holder.getNodeId()));
                 VolumeRecords.users(holder)
-                        .forEach(slot -> servicesByNode.computeIfAbsent(holder.getNodeId(), none -> new HashSet<>())
+                        .forEach(slot -> servicesByNode.computeIfAbsent(holder.getNodeId(), key -> new HashSet<>())
                                 .add(slot.getServiceId()));
             }
             // A node on which the slot ran takes precedence over one on which it may have run.
             holders.forEach(holder -> holder.getStartingSlotsList()
                     .stream()
                     .filter(slot -> binds(holder.getNodeId(), slot))
-                    .forEach(slot -> homes.putIfAbsent(slot, holder.getNodeId())));
+                    .forEach(slot -> nodeBySlot.putIfAbsent(slot, holder.getNodeId())));
         }
 
         /** True unless a user has released the slot from the node. */
@@ -76,8 +76,8 @@ public final class DataLocator {
     }
 
     private final ClusterState state;
-    private final Map<RevisionId, Wishes> wishes = new HashMap<>();
-    private final Map<String, Whereabouts> volumes = new HashMap<>();
+    private final Map<RevisionId, VolumeNeeds> needsByRevision = new HashMap<>();
+    private final Map<String, VolumeLocations> volumes = new HashMap<>();
 
     public DataLocator(ClusterState state) {
         this.state = state;
@@ -94,47 +94,47 @@ public final class DataLocator {
      * @param liveTasks returns the number of the service's live tasks on a node
      */
     public DataNodes of(Task task, ToIntFunction<String> liveTasks) {
-        Wishes wanted = wishesOf(task);
-        DataNodes all = DataNodes.ANY;
+        VolumeNeeds needs = needsOf(task);
+        DataNodes allowed = DataNodes.ANY;
         for (String volume : volumesOf(task)) {
-            Whereabouts known = volumes.computeIfAbsent(volume, this::whereabouts);
+            VolumeLocations locations = volumes.computeIfAbsent(volume, this::locate);
             // A pinned task has its data on its own node or nowhere.
-            boolean anywhere = wanted.elsewhere || !task.getOnlyNodeId().isEmpty();
-            all = all.and(new DataNodes(anywhere ? Optional.empty() : only(volume, task, liveTasks), known.deleting));
+            boolean anywhere = needs.mayStartElsewhere || !task.getOnlyNodeId().isEmpty();
+            allowed = allowed.intersect(new DataNodes(anywhere ? Optional.empty() : nodesWithData(volume, task, liveTasks), locations.deleting));
         }
-        return all;
+        return allowed;
     }
 
     /** True if the task is on the only node that has its data, so a replacement could not run elsewhere. */
-    public boolean isAtHome(Task task) {
+    public boolean isTiedToItsNode(Task task) {
         return !task.getNodeId().isEmpty() && of(task).isOnly(task.getNodeId());
     }
 
     /** Returns the volumes that tie the task to nodes, each with the ids of the nodes that have it. */
-    public SortedMap<String, SortedSet<String>> binding(Task task) {
-        SortedMap<String, SortedSet<String>> binding = new TreeMap<>();
+    public SortedMap<String, SortedSet<String>> bindingVolumes(Task task) {
+        SortedMap<String, SortedSet<String>> nodesByVolume = new TreeMap<>();
         for (String volume : volumesOf(task)) {
-            only(volume, task,
+            nodesWithData(volume, task,
                     node -> state.liveTasksByNode(task.getServiceId()).getOrDefault(node, 0))
-                    .ifPresent(nodes -> binding.put(volume, nodes));
+                    .ifPresent(nodes -> nodesByVolume.put(volume, nodes));
         }
-        return binding;
+        return nodesByVolume;
     }
 
-    private Optional<SortedSet<String>> only(String volume, Task task, ToIntFunction<String> liveTasks) {
-        Whereabouts known = volumes.computeIfAbsent(volume, this::whereabouts);
-        String home = known.homes.get(slotOf(task));
-        if (home != null) {
-            return Optional.of(new TreeSet<>(Set.of(home)));
+    private Optional<SortedSet<String>> nodesWithData(String volume, Task task, ToIntFunction<String> liveTasks) {
+        VolumeLocations locations = volumes.computeIfAbsent(volume, this::locate);
+        String recordedNode = locations.nodeBySlot.get(slotOf(task));
+        if (recordedNode != null) {
+            return Optional.of(new TreeSet<>(Set.of(recordedNode)));
         }
-        Optional<String> beside = nodeOfWorking(volume, task).filter(node -> known.binds(node, slotOf(task)));
-        if (beside.isPresent()) {
-            return Optional.of(new TreeSet<>(Set.of(beside.get())));
+        Optional<String> activeNode = nodeOfActiveTask(volume, task).filter(node -> locations.binds(node, slotOf(task)));
+        if (activeNode.isPresent()) {
+            return Optional.of(new TreeSet<>(Set.of(activeNode.get())));
         }
         SortedSet<String> unused = new TreeSet<>();
-        known.servicesByNode.forEach((node, services) -> {
-            if (!services.contains(task.getServiceId()) && known.binds(node, slotOf(task))
-                    && liveTasks.applyAsInt(node) <= liveOfSlot(task, node)) {
+        locations.servicesByNode.forEach((node, services) -> {
+            if (!services.contains(task.getServiceId()) && locations.binds(node, slotOf(task))
+                    && liveTasks.applyAsInt(node) <= countLiveInSlot(task, node)) {
                 unused.add(node);
             }
         });
@@ -145,10 +145,10 @@ public final class DataLocator {
      * Returns the node on which another task of the slot may be writing to the volume for the first time, without that
      * having been recorded yet.
      */
-    private Optional<String> nodeOfWorking(String volume, Task task) {
+    private Optional<String> nodeOfActiveTask(String volume, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .filter(other -> TaskStates.occupies(other) && !EffectiveTaskState.lost(state, other) && mayHaveStarted(other)
+                .filter(other -> TaskStates.occupiesNode(other) && !EffectiveTaskState.isLost(state, other) && mayHaveStarted(other)
                         && volumesOf(other).contains(volume))
                 .map(Task::getNodeId)
                 .reduce((older, newer) -> newer);
@@ -159,35 +159,35 @@ public final class DataLocator {
         return switch (task.getDesired().getState()) {
             case TASK_STATE_READY -> false;
             case TASK_STATE_REMOVE ->
-                    !TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
+                    !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
             default -> true;
         };
     }
 
-    private int liveOfSlot(Task task, String node) {
+    private int countLiveInSlot(Task task, String node) {
         return (int) state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .filter(other -> TaskStates.live(other) && other.getNodeId().equals(node))
+                .filter(other -> TaskStates.isLive(other) && other.getNodeId().equals(node))
                 .count();
     }
 
     private List<String> volumesOf(Task task) {
-        return LocalVolumes.filledIn(wishesOf(task).volumes, state, task);
+        return LocalVolumes.expand(needsOf(task).volumes, state, task);
     }
 
-    private Wishes wishesOf(Task task) {
-        return wishes.computeIfAbsent(new RevisionId(task.getServiceId(), task.getRevision()),
-                id -> state.revision(id.serviceId, id.number).map(Revision::getTask).map(DataLocator::wishesIn)
-                        .orElse(Wishes.NONE));
+    private VolumeNeeds needsOf(Task task) {
+        return needsByRevision.computeIfAbsent(new RevisionId(task.getServiceId(), task.getRevision()),
+                id -> state.revision(id.serviceId, id.number).map(Revision::getTask).map(DataLocator::needsIn)
+                        .orElse(VolumeNeeds.NONE));
     }
 
-    private static Wishes wishesIn(TaskSpec spec) {
+    private static VolumeNeeds needsIn(TaskSpec spec) {
         List<String> local = LocalVolumes.in(spec);
-        return local.isEmpty() ? Wishes.NONE : new Wishes(local, spec.getPlacement().getVolumesElsewhere());
+        return local.isEmpty() ? VolumeNeeds.NONE : new VolumeNeeds(local, spec.getPlacement().getVolumesElsewhere());
     }
 
-    private Whereabouts whereabouts(String volume) {
-        return new Whereabouts(state.objectNamed(NamedObject.KindCase.VOLUME, volume)
+    private VolumeLocations locate(String volume) {
+        return new VolumeLocations(state.objectNamed(NamedObject.KindCase.VOLUME, volume)
                 .map(object -> object.getVolume().getHoldersList())
                 .orElse(Collections.emptyList()));
     }

@@ -12,37 +12,37 @@ import java.util.TreeSet;
  *     the data is split across nodes
  * @param excluded the ids of nodes that are about to delete a volume of the same name
  */
-public record DataNodes(Optional<SortedSet<String>> only, SortedSet<String> never) {
+public record DataNodes(Optional<SortedSet<String>> required, SortedSet<String> excluded) {
 
     /** Allows every node. */
     public static final DataNodes ANY = new DataNodes(Optional.empty(), Collections.emptySortedSet());
 
     public DataNodes {
-        only = only.map(Collections::unmodifiableSortedSet);
-        never = Collections.unmodifiableSortedSet(never);
+        required = required.map(Collections::unmodifiableSortedSet);
+        excluded = Collections.unmodifiableSortedSet(excluded);
     }
 
     public boolean allows(String nodeId) {
-        return only.map(nodes -> nodes.contains(nodeId)).orElse(true) && !never.contains(nodeId);
+        return required.map(nodes -> nodes.contains(nodeId)).orElse(true) && !excluded.contains(nodeId);
     }
 
     /** True if the given node is the only one that has the data. */
     public boolean isOnly(String nodeId) {
-        return only.filter(nodes -> nodes.size() == 1 && nodes.contains(nodeId)).isPresent();
+        return required.filter(nodes -> nodes.size() == 1 && nodes.contains(nodeId)).isPresent();
     }
 
     /** Returns the nodes that both allow. */
-    DataNodes and(DataNodes other) {
-        SortedSet<String> neither = new TreeSet<>(never);
-        neither.addAll(other.never);
-        return new DataNodes(only.isPresent() && other.only.isPresent()
-                ? Optional.of(common(only.get(), other.only.get()))
-                : only.or(other::only), neither);
+    DataNodes intersect(DataNodes other) {
+        SortedSet<String> allExcluded = new TreeSet<>(excluded);
+        allExcluded.addAll(other.excluded);
+        return new DataNodes(required.isPresent() && other.required.isPresent()
+                ? Optional.of(intersection(required.get(), other.required.get()))
+                : required.or(other::required), allExcluded);
     }
 
-    private static SortedSet<String> common(SortedSet<String> some, SortedSet<String> others) {
-        SortedSet<String> common = new TreeSet<>(some);
-        common.retainAll(others);
-        return common;
+    private static SortedSet<String> intersection(SortedSet<String> first, SortedSet<String> second) {
+        SortedSet<String> intersection = new TreeSet<>(first);
+        intersection.retainAll(second);
+        return intersection;
     }
 }

@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
 public final class DataWaitReason {
 
     private final ClusterState state;
-    private final DataLocator data;
+    private final DataLocator dataLocator;
 
-    public DataWaitReason(ClusterState state, DataLocator data) {
+    public DataWaitReason(ClusterState state, DataLocator dataLocator) {
         this.state = state;
-        this.data = data;
+        this.dataLocator = dataLocator;
     }
 
     /**
@@ -32,66 +32,66 @@ public final class DataWaitReason {
      *
      * @param schedulerReason the reason why available nodes reject the task, for example {@code no suitable node (…)}
      */
-    public String of(Task task, String otherwise) {
-        Map<String, SortedSet<String>> binding = data.binding(task);
-        String volumes = String.join(", ", binding.keySet());
-        String release = "; 'mure volume release " + (binding.size() == 1 ? volumes : "VOLUME") + "' lets it start ";
-        String way = release + "empty elsewhere";
-        SortedSet<String> nodes = new TreeSet<>(binding.values().iterator().next());
-        for (Set<String> having : binding.values()) {
-            nodes.retainAll(having);
+    public String describe(Task task, String schedulerReason) {
+        Map<String, SortedSet<String>> nodesByVolume = dataLocator.bindingVolumes(task);
+        String volumes = String.join(", ", nodesByVolume.keySet());
+        String release = "; 'mure volume release " + (nodesByVolume.size() == 1 ? volumes : "VOLUME") + "' lets it start ";
+        String advice = release + "empty elsewhere";
+        SortedSet<String> nodes = new TreeSet<>(nodesByVolume.values().iterator().next());
+        for (Set<String> holders : nodesByVolume.values()) {
+            nodes.retainAll(holders);
         }
         if (nodes.isEmpty()) {
-            return "its data is not in one place (" + binding.entrySet()
+            return "its data is not in one place (" + nodesByVolume.entrySet()
                     .stream()
                     .map(volume -> volume.getKey() + " on " + names(volume.getValue()))
-                    .collect(Collectors.joining(", ")) + ")" + way;
+                    .collect(Collectors.joining(", ")) + ")" + advice;
         }
-        if (nodes.stream().noneMatch(node -> isMeant(task, node))) {
+        if (nodes.stream().noneMatch(node -> meetsConstraints(task, node))) {
             return "its data (" + volumes + ") is on " + names(nodes) + ", and its constraints lead elsewhere" + release
                     + "there";
         }
-        List<Optional<String>> troubles = nodes.stream().map(node -> trouble(node)).toList();
-        return "its data (" + volumes + ") is on " + names(nodes) + (troubles.contains(Optional.<String>empty())
-                ? ": " + otherwise
-                : ", " + troubles.getFirst().orElseThrow() + way);
+        List<Optional<String>> problems = nodes.stream().map(node -> describeUnavailability(node)).toList();
+        return "its data (" + volumes + ") is on " + names(nodes) + (problems.contains(Optional.<String>empty())
+                ? ": " + schedulerReason
+                : ", " + problems.getFirst().orElseThrow() + advice);
     }
 
     /** True if the node meets the task's constraints, regardless of its availability, or was removed. */
-    private boolean isMeant(Task task, String nodeId) {
+    private boolean meetsConstraints(Task task, String nodeId) {
         Optional<Node> node = state.node(nodeId);
         return node.isEmpty() || state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> !Constraints.met(revision.getTask().getPlacement(), node.get()))
+                .filter(revision -> !Constraints.areMet(revision.getTask().getPlacement(), node.get()))
                 .isEmpty();
     }
 
     /** Describes why the node is unavailable; empty if it accepts tasks. */
-    private Optional<String> trouble(String nodeId) {
-        Optional<Node> known = state.node(nodeId);
-        if (known.isEmpty()) {
+    private Optional<String> describeUnavailability(String nodeId) {
+        Optional<Node> existing = state.node(nodeId);
+        if (existing.isEmpty()) {
             return Optional.of("which was removed");
         }
-        return known.get().getLeaving()
+        return existing.get().getLeaving()
                 ? Optional.of("which left the cluster")
-                : NodeUnavailability.of(known.get()).map(trouble -> switch (trouble.kind()) {
-                    case DOWN -> trouble.words();
-                    case DRAINED, PAUSED -> "which is " + trouble.words();
-                    case ENGINE -> "where " + trouble.words();
+                : NodeUnavailability.of(existing.get()).map(unavailability -> switch (unavailability.kind()) {
+                    case DOWN -> unavailability.description();
+                    case DRAINED, PAUSED -> "which is " + unavailability.description();
+                    case ENGINE -> "where " + unavailability.description();
                 });
     }
 
     private String names(SortedSet<String> nodes) {
         return nodes.stream()
                 .map(node -> state.node(node)
-                        .map(known -> NodeReference.of(state, known))
-                        .or(() -> nameBefore(node))
+                        .map(existing -> NodeReference.of(state, existing))
+                        .or(() -> removedNodeName(node))
                         .orElse(node))
                 .collect(Collectors.joining(" or "));
     }
 
     /** Returns the recorded name of a removed node. */
-    private Optional<String> nameBefore(String nodeId) {
-        return VolumeRecords.on(state, nodeId)
+    private Optional<String> removedNodeName(String nodeId) {
+        return VolumeRecords.onNode(state, nodeId)
                 .stream()
                 .flatMap(volume -> VolumeRecords.holder(volume, nodeId).stream())
                 .map(VolumeHolder::getRemovedNodeName)

@@ -31,7 +31,7 @@ public final class ImportedData {
                     .setSlot(slot)
                     .setNodeId(nodes.get(slot - 1))
                     .build();
-            LocalVolumes.of(state, task).forEach(name -> VolumePlanner.noteUse(state, name, task, volumes));
+            LocalVolumes.of(state, task).forEach(name -> VolumePlanner.recordUse(state, name, task, volumes));
         }
         return volumes.values();
     }

@@ -20,13 +20,13 @@ import java.util.stream.Stream;
  */
 public final class LocalVolumes {
 
-    private static final String LOCAL = "local";
+    private static final String LOCAL_DRIVER = "local";
     /** File system types that are served over the network or that persist nothing. */
-    private static final Set<String> ANYWHERE = Set.of("nfs", "nfs3", "nfs4", "cifs", "smb", "smb2", "smb3", "smbfs",
+    private static final Set<String> NON_LOCAL_FILE_SYSTEMS = Set.of("nfs", "nfs3", "nfs4", "cifs", "smb", "smb2", "smb3", "smbfs",
             "9p",
             "ceph", "glusterfs", "lustre", "beegfs", "gpfs", "ocfs2", "gfs2", "fuse.sshfs", "sshfs", "tmpfs", "ramfs");
 
-    private static final Pattern OF_ONE_TASK = Pattern.compile("\\.Node\\b|\\.Task\\.(?:ID|Name)\\b");
+    private static final Pattern PER_NODE_OR_TASK_TEMPLATE = Pattern.compile("\\.Node\\b|\\.Task\\.(?:ID|Name)\\b");
 
     private LocalVolumes() {}
 
@@ -37,9 +37,9 @@ public final class LocalVolumes {
     static List<String> in(TaskSpec spec) {
         return spec.getContainer().getMountsCount() == 0
                 ? List.of()
-                : named(spec).filter(LocalVolumes::isLocal)
+                : namedMounts(spec).filter(LocalVolumes::isLocal)
                         .map(Mount::getSource)
-                        .filter(name -> !(TaskTemplate.isValue(name) && OF_ONE_TASK.matcher(name).find()))
+                        .filter(name -> !(TaskTemplate.isTemplated(name) && PER_NODE_OR_TASK_TEMPLATE.matcher(name).find()))
                         .distinct()
                         .sorted()
                         .toList();
@@ -48,7 +48,7 @@ public final class LocalVolumes {
     /** Returns the names of a task's local volumes, with templates expanded. */
     static List<String> of(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .map(revision -> filledIn(in(revision.getTask()), state, task))
+                .map(revision -> expand(in(revision.getTask()), state, task))
                 .orElse(List.of());
     }
 
@@ -57,41 +57,41 @@ public final class LocalVolumes {
      *
      * @param names the names as written in the spec
      */
-    static List<String> filledIn(List<String> names, ClusterState state, Task task) {
-        return names.stream().noneMatch(TaskTemplate::isValue)
+    static List<String> expand(List<String> names, ClusterState state, Task task) {
+        return names.stream().noneMatch(TaskTemplate::isTemplated)
                 ? names
-                : names.stream().map(name -> ExpandedSpec.value(state, task, name)).distinct().sorted().toList();
+                : names.stream().map(name -> ExpandedSpec.expand(state, task, name)).distinct().sorted().toList();
     }
 
     /** True if the spec mounts a named volume, which outlives the task. */
-    public static boolean hasNamed(TaskSpec spec) {
-        return named(spec).findAny().isPresent();
+    public static boolean hasNamedVolume(TaskSpec spec) {
+        return namedMounts(spec).findAny().isPresent();
     }
 
     /**
      * True if a task may write to storage that outlives it: a named volume or a directory on its node. Such a task
      * should not run alongside its successor.
      */
-    public static boolean hasLastingData(TaskSpec spec) {
-        return hasNamed(spec) || spec.getContainer()
+    public static boolean hasPersistentData(TaskSpec spec) {
+        return hasNamedVolume(spec) || spec.getContainer()
                 .getMountsList()
                 .stream()
                 .anyMatch(mount -> mount.getType() == Mount.Type.BIND && !mount.getReadOnly());
     }
 
     /** Like {@link #hasPersistentData(TaskSpec)}, for an existing task. */
-    public static boolean hasLastingData(ClusterState state, Task task) {
+    public static boolean hasPersistentData(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> hasLastingData(revision.getTask()))
+                .filter(revision -> hasPersistentData(revision.getTask()))
                 .isPresent();
     }
 
     /** True if the spec mounts the given volume. */
     public static boolean uses(TaskSpec spec, String volume) {
-        return named(spec).anyMatch(mount -> mount.getSource().equals(volume));
+        return namedMounts(spec).anyMatch(mount -> mount.getSource().equals(volume));
     }
 
-    static Stream<Mount> named(TaskSpec spec) {
+    static Stream<Mount> namedMounts(TaskSpec spec) {
         return spec.getContainer()
                 .getMountsList()
                 .stream()
@@ -100,11 +100,11 @@ public final class LocalVolumes {
 
     private static boolean isLocal(Mount mount) {
         VolumeDriver driver = mount.getVolumeOptions().getDriverConfig();
-        return (driver.getName().isEmpty() || driver.getName().equals(LOCAL))
-                && driver.getOptionsList().stream().noneMatch(LocalVolumes::reachesFar);
+        return (driver.getName().isEmpty() || driver.getName().equals(LOCAL_DRIVER))
+                && driver.getOptionsList().stream().noneMatch(LocalVolumes::isNonLocalType);
     }
 
-    private static boolean reachesFar(Label option) {
-        return option.getKey().equals("type") && ANYWHERE.contains(option.getValue().toLowerCase(Locale.ROOT));
+    private static boolean isNonLocalType(Label option) {
+        return option.getKey().equals("type") && NON_LOCAL_FILE_SYSTEMS.contains(option.getValue().toLowerCase(Locale.ROOT));
     }
 }

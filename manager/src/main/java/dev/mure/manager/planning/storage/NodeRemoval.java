@@ -29,7 +29,7 @@ public final class NodeRemoval {
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setRemoveNode(node.getId()).build());
         for (Task task : state.tasksOnNode(node.getId())) {
-            if (!TaskStates.ended(task)) {
+            if (!TaskStates.isTerminal(task)) {
                 mutations.add(Mutation.newBuilder()
                         .setOrphanTask(OrphanTask.newBuilder()
                                 .setTaskId(task.getId())
@@ -37,23 +37,23 @@ public final class NodeRemoval {
                         .build());
             }
         }
-        for (NamedObject volume : VolumeRecords.on(state, node.getId())) {
-            mutations.add(Mutation.newBuilder().setPutObject(without(volume, node, release)).build());
+        for (NamedObject volume : VolumeRecords.onNode(state, node.getId())) {
+            mutations.add(Mutation.newBuilder().setPutObject(withNodeRemoved(volume, node, release)).build());
         }
         return mutations;
     }
 
-    private static NamedObject without(NamedObject volume, Node node, boolean release) {
+    private static NamedObject withNodeRemoved(NamedObject volume, Node node, boolean release) {
         return VolumeRecords.with(volume, volume.getVolume()
                 .getHoldersList()
                 .stream()
                 .flatMap(holder -> holder.getNodeId().equals(node.getId())
-                        ? gone(holder, node, release)
+                        ? markRemoved(holder, node, release)
                         : Stream.of(holder))
                 .toList());
     }
 
-    private static Stream<VolumeHolder> gone(VolumeHolder holder, Node node, boolean release) {
+    private static Stream<VolumeHolder> markRemoved(VolumeHolder holder, Node node, boolean release) {
         return release ? Stream.empty() : Stream.of(holder.toBuilder().setRemovedNodeName(node.getName()).build());
     }
 }

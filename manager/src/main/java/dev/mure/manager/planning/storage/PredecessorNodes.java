@@ -34,7 +34,7 @@ public final class PredecessorNodes {
     private PredecessorNodes() {}
 
     /** True if the node has lost its session but is not down yet, so it may return at any moment. */
-    public static boolean isAway(ClusterState state, String nodeId) {
+    public static boolean isDisconnected(ClusterState state, String nodeId) {
         return state.node(nodeId)
                 .filter(node -> node.getSession().getLostClockMillis() != 0
                         && node.getState() != NodeState.NODE_STATE_DOWN)
@@ -45,16 +45,16 @@ public final class PredecessorNodes {
      * Returns the ids of the nodes whose containers must be terminated: nodes that are down or removed, and whose tasks
      * have all terminated.
      */
-    public static List<String> over(ClusterState state, List<Neighbour> neighbours) {
+    public static List<String> defunctNodes(ClusterState state, List<Neighbour> neighbours) {
         return neighbours.stream()
                 .map(Neighbour::getNodeId)
                 .filter(node -> isGone(state, node)
-                        && state.tasksOnNode(node).stream().allMatch(TaskStates::ended))
+                        && state.tasksOnNode(node).stream().allMatch(TaskStates::isTerminal))
                 .toList();
     }
 
     private static boolean isGone(ClusterState state, String nodeId) {
-        return state.nodeRemoved(nodeId)
+        return state.isNodeRemoved(nodeId)
                 || state.node(nodeId).map(Node::getState).filter(NodeState.NODE_STATE_DOWN::equals).isPresent();
     }
 
@@ -64,53 +64,53 @@ public final class PredecessorNodes {
      *
      * @param volumes the names of all volumes on the host
      */
-    public static List<Mutation> replaced(ClusterState state, String heir, List<Neighbour> neighbours,
+    public static List<Mutation> takeOver(ClusterState state, String newNodeId, List<Neighbour> neighbours,
             List<String> volumes) {
         Map<String, Neighbour> gone = neighbours.stream()
                 .filter(neighbour -> isGone(state, neighbour.getNodeId()))
-                .collect(Collectors.toMap(Neighbour::getNodeId, neighbour -> neighbour, (one, _) -> one,
+                .collect(Collectors.toMap(Neighbour::getNodeId, neighbour -> neighbour, (first, _) -> first,
                         TreeMap::new));
         List<Mutation> mutations = new ArrayList<>();
         for (String node : gone.keySet()) {
             state.tasksOnNode(node)
                     .stream()
-                    .filter(task -> !TaskStates.ended(task))
-                    .forEach(task -> mutations.add(orphan(task, heir)));
+                    .filter(task -> !TaskStates.isTerminal(task))
+                    .forEach(task -> mutations.add(orphan(task, newNodeId)));
         }
-        Set<String> there = new TreeSet<>(volumes);
-        for (String name : there) {
+        Set<String> volumesOnHost = new TreeSet<>(volumes);
+        for (String name : volumesOnHost) {
             Set<SlotKey> users = gone.values()
                     .stream()
                     .flatMap(neighbour -> neighbour.getVolumesList().stream())
                     .filter(volume -> volume.getName().equals(name))
                     .map(NeighbourVolume::getUser)
                     .collect(Collectors.toSet());
-            Optional<NamedObject> known = state.objectNamed(NamedObject.KindCase.VOLUME, name);
-            known.or(() -> begin(state, heir, name, users))
-                    .map(volume -> inherited(volume, heir, gone.keySet(), users))
-                    .filter(volume -> !known.equals(Optional.of(volume)))
+            Optional<NamedObject> recorded = state.objectNamed(NamedObject.KindCase.VOLUME, name);
+            recorded.or(() -> recreateRecord(state, newNodeId, name, users))
+                    .map(volume -> transfer(volume, newNodeId, gone.keySet(), users))
+                    .filter(volume -> !recorded.equals(Optional.of(volume)))
                     .ifPresent(volume -> mutations.add(Mutation.newBuilder().setPutObject(volume).build()));
         }
         return mutations;
     }
 
-    private static Mutation orphan(Task task, String heir) {
+    private static Mutation orphan(Task task, String newNodeId) {
         return Mutation.newBuilder()
                 .setOrphanTask(OrphanTask.newBuilder()
                         .setTaskId(task.getId())
-                        .setError("its machine joined anew as node " + heir))
+                        .setError("its machine joined anew as node " + newNodeId))
                 .build();
     }
 
     /**
      * Recreates a volume's record, which was deleted with the node, from the spec of a service that mounts the volume.
      */
-    private static Optional<NamedObject> begin(ClusterState state, String heir, String name, Set<SlotKey> users) {
+    private static Optional<NamedObject> recreateRecord(ClusterState state, String newNodeId, String name, Set<SlotKey> users) {
         return users.stream()
-                .flatMap(user -> state.service(user.getServiceId()).map(service -> task(service, user, heir)).stream())
+                .flatMap(user -> state.service(user.getServiceId()).map(service -> task(service, user, newNodeId)).stream())
                 .filter(task -> LocalVolumes.of(state, task).contains(name))
                 .findFirst()
-                .map(task -> VolumeRecords.begin(name, ExpandedSpec.of(state, task)));
+                .map(task -> VolumeRecords.create(name, ExpandedSpec.of(state, task)));
     }
 
     private static Task task(Service service, SlotKey slot, String node) {
@@ -126,27 +126,27 @@ public final class PredecessorNodes {
      * Transfers the volume to the new node. A slot whose data is now elsewhere does not return to the data that it left
      * behind.
      */
-    private static NamedObject inherited(NamedObject volume, String heir, Set<String> gone, Set<SlotKey> users) {
+    private static NamedObject transfer(NamedObject volume, String newNodeId, Set<String> gone, Set<SlotKey> users) {
         List<VolumeHolder> others = new ArrayList<>();
         List<VolumeHolder> merged = new ArrayList<>();
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
-            (gone.contains(holder.getNodeId()) || holder.getNodeId().equals(heir) ? merged : others).add(holder);
+            (gone.contains(holder.getNodeId()) || holder.getNodeId().equals(newNodeId) ? merged : others).add(holder);
         }
         if (merged.isEmpty() && users.isEmpty()) {
             return volume;
         }
-        Set<SlotKey> known = Stream.concat(others.stream(), merged.stream())
+        Set<SlotKey> recorded = Stream.concat(others.stream(), merged.stream())
                 .flatMap(VolumeRecords::users)
                 .collect(Collectors.toSet());
-        VolumeHolder own = VolumeHolder.newBuilder()
-                .setNodeId(heir)
+        VolumeHolder newHolder = VolumeHolder.newBuilder()
+                .setNodeId(newNodeId)
                 .addAllSlots(VolumeRecords.sorted(Stream.concat(
                         merged.stream().flatMap(holder -> holder.getSlotsList().stream()),
-                        users.stream().filter(user -> !known.contains(user)))))
+                        users.stream().filter(user -> !recorded.contains(user)))))
                 .addAllStartingSlots(VolumeRecords.sorted(
                         merged.stream().flatMap(holder -> holder.getStartingSlotsList().stream())))
                 .setDeleting(merged.stream().anyMatch(VolumeHolder::getDeleting))
                 .build();
-        return VolumeRecords.with(volume, Stream.concat(others.stream(), Stream.of(own)).toList());
+        return VolumeRecords.with(volume, Stream.concat(others.stream(), Stream.of(newHolder)).toList());
     }
 }

@@ -27,7 +27,7 @@ public final class RemovalFence {
 
     private final ClusterState state;
     private final Map<String, List<Blocker>> blockersByNode = new HashMap<>();
-    private Optional<Boolean> anyRemoval = Optional.empty();
+    private Optional<Boolean> removedDataCache = Optional.empty();
 
     public RemovalFence(ClusterState state) {
         this.state = state;
@@ -38,24 +38,24 @@ public final class RemovalFence {
      * have a blocker.
      */
     public boolean holdsBack(Task task) {
-        return EffectiveTaskState.unassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
+        return EffectiveTaskState.isUnassigned(task) ? mayBlock(task) : blockerOf(task).isPresent();
     }
 
     /** True if the first task of a new slot must go through the start gate instead of starting immediately. */
     public boolean mayBlock(Service service) {
         return state.currentRevision(service)
-                .filter(revision -> LocalVolumes.hasLastingData(revision.getTask()))
-                .isPresent() && anyRemoval();
+                .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
+                .isPresent() && anyRemovedServiceHasData();
     }
 
     private boolean mayBlock(Task task) {
-        return LocalVolumes.hasLastingData(state, task) && anyRemoval();
+        return LocalVolumes.hasPersistentData(state, task) && anyRemovedServiceHasData();
     }
 
     /** Returns the blocker that a held-back task waits for on its node. */
     public Optional<Blocker> blockerOf(Task task) {
-        return task.getDesired().getState() == TaskState.TASK_STATE_READY && TaskStates.occupies(task)
-                && LocalVolumes.hasLastingData(state, task)
+        return task.getDesired().getState() == TaskState.TASK_STATE_READY && TaskStates.occupiesNode(task)
+                && LocalVolumes.hasPersistentData(state, task)
                         ? find(task)
                         : Optional.empty();
     }
@@ -78,7 +78,7 @@ public final class RemovalFence {
     /** Returns, for example, {@code db.1 of a removed service is still stopping on volume pg}. */
     public String describe(Blocker blocker) {
         return state.service(blocker.task().getServiceId()).map(Service::getName).orElse("") + '.'
-                + blocker.task().getSlot() + " of a removed service is still stopping on " + blocker.data().text();
+                + blocker.task().getSlot() + " of a removed service is still stopping on " + blocker.data().describe();
     }
 
     private Optional<Blocker> find(Task task) {
@@ -92,7 +92,7 @@ public final class RemovalFence {
 
     private List<Blocker> blockersOn(String nodeId) {
         return blockersByNode.computeIfAbsent(nodeId, _ -> state.tasksOnNode(nodeId).stream()
-                .filter(task -> TaskStates.occupies(task)
+                .filter(task -> TaskStates.occupiesNode(task)
                         && state.service(task.getServiceId()).filter(Service::getRemoved).isPresent())
                 .flatMap(task -> claims(task).stream().map(claim -> new Blocker(task, claim)))
                 .toList());
@@ -100,15 +100,15 @@ public final class RemovalFence {
 
     private List<DataClaim> claims(Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .map(revision -> DataClaim.of(revision.getTask(), text -> ExpandedSpec.value(state, task, text)))
+                .map(revision -> DataClaim.of(revision.getTask(), text -> ExpandedSpec.expand(state, task, text)))
                 .orElse(List.of());
     }
 
-    private boolean anyRemoval() {
-        anyRemoval = anyRemoval.or(() -> Optional.of(state.services().stream()
+    private boolean anyRemovedServiceHasData() {
+        removedDataCache = removedDataCache.or(() -> Optional.of(state.services().stream()
                 .filter(Service::getRemoved)
                 .flatMap(service -> state.revisionsOf(service.getId()).stream())
-                .anyMatch(revision -> LocalVolumes.hasLastingData(revision.getTask()))));
-        return anyRemoval.orElseThrow();
+                .anyMatch(revision -> LocalVolumes.hasPersistentData(revision.getTask()))));
+        return removedDataCache.orElseThrow();
     }
 }

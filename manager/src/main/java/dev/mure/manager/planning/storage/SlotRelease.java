@@ -29,16 +29,16 @@ public final class SlotRelease {
     public static NamedObject of(ClusterState state, NamedObject volume) {
         List<VolumeHolder> holders = new ArrayList<>();
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
-            holders.add(VolumeRecords.withSlots(holder, slot -> runs(state, slot, holder)));
+            holders.add(VolumeRecords.retainSlots(holder, slot -> isRunningOn(state, slot, holder)));
         }
-        DataLocator data = new DataLocator(state);
+        DataLocator dataLocator = new DataLocator(state);
         for (Task task : state.unassignedTasks()) {
-            if (waits(data, task)) {
-                Set<String> nodes = Optional.<Set<String>>ofNullable(data.binding(task).get(volume.getName()))
+            if (waitsForDataNode(dataLocator, task)) {
+                Set<String> nodes = Optional.<Set<String>>ofNullable(dataLocator.bindingVolumes(task).get(volume.getName()))
                         .orElseGet(Set::of);
                 holders.replaceAll(holder -> nodes.contains(holder.getNodeId())
                         && VolumeRecords.users(holder).findAny().isPresent()
-                                ? VolumeRecords.released(holder, DataLocator.slotOf(task))
+                                ? VolumeRecords.withReleased(holder, DataLocator.slotOf(task))
                                 : holder);
             }
         }
@@ -46,15 +46,15 @@ public final class SlotRelease {
     }
 
     /** True if the scheduler has tried the task, and no node that has its data accepts it. */
-    private static boolean waits(DataLocator data, Task task) {
-        return TaskStates.wanted(task) && !task.getStatus().getError().isEmpty() && data.of(task).only().isPresent();
+    private static boolean waitsForDataNode(DataLocator dataLocator, Task task) {
+        return TaskStates.isDesired(task) && !task.getStatus().getError().isEmpty() && dataLocator.of(task).required().isPresent();
     }
 
-    private static boolean runs(ClusterState state, SlotKey slot, VolumeHolder holder) {
+    private static boolean isRunningOn(ClusterState state, SlotKey slot, VolumeHolder holder) {
         return state.tasksOfSlot(slot.getServiceId(), slot.getSlot())
                 .stream()
-                .anyMatch(task -> task.getNodeId().equals(holder.getNodeId()) && !EffectiveTaskState.lost(state, task)
-                        && (TaskStates.running(task)
+                .anyMatch(task -> task.getNodeId().equals(holder.getNodeId()) && !EffectiveTaskState.isLost(state, task)
+                        && (TaskStates.isRunning(task)
                                 || task.getStatus().getState() == TaskState.TASK_STATE_STARTING));
     }
 }

@@ -20,7 +20,7 @@ public final class VolumeDeletions {
     private VolumeDeletions() {}
 
     /** Returns the names of the volumes that the node must delete. */
-    public static Set<String> on(ClusterState state, String nodeId) {
+    public static Set<String> pendingOn(ClusterState state, String nodeId) {
         return state.objects(NamedObject.KindCase.VOLUME)
                 .stream()
                 .filter(volume -> volume.getVolume().getHoldersList().stream().anyMatch(holder -> holder.getDeleting()
@@ -30,7 +30,7 @@ public final class VolumeDeletions {
     }
 
     /** Marks a volume for deletion on all nodes that hold it. */
-    public static NamedObject order(NamedObject volume) {
+    public static NamedObject markForDeletion(NamedObject volume) {
         return VolumeRecords.with(volume, volume.getVolume()
                 .getHoldersList()
                 .stream()
@@ -47,23 +47,23 @@ public final class VolumeDeletions {
      * Returns the mutations that record the deletion results that agents reported. Several results may concern the same
      * volume.
      */
-    public static List<Mutation> noted(ClusterState state, List<NodeObservations> reports) {
-        Map<String, NamedObject> next = new TreeMap<>();
+    public static List<Mutation> recordResults(ClusterState state, List<NodeObservations> reports) {
+        Map<String, NamedObject> updated = new TreeMap<>();
         for (NodeObservations report : reports) {
             for (VolumeDeletion deletion : report.getDeletedVolumesList()) {
-                Optional.ofNullable(next.get(deletion.getName()))
+                Optional.ofNullable(updated.get(deletion.getName()))
                         .or(() -> state.objectNamed(NamedObject.KindCase.VOLUME, deletion.getName()))
-                        .ifPresent(volume -> next.put(volume.getName(), noted(volume, report.getNodeId(), deletion)));
+                        .ifPresent(volume -> updated.put(volume.getName(), recordResults(volume, report.getNodeId(), deletion)));
             }
         }
-        return next.values()
+        return updated.values()
                 .stream()
                 .filter(volume -> !state.object(volume.getId()).equals(Optional.of(volume)))
                 .map(volume -> Mutation.newBuilder().setPutObject(volume).build())
                 .toList();
     }
 
-    private static NamedObject noted(NamedObject volume, String nodeId, VolumeDeletion deletion) {
+    private static NamedObject recordResults(NamedObject volume, String nodeId, VolumeDeletion deletion) {
         List<VolumeHolder> holders = new ArrayList<>();
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
             if (!holder.getDeleting() || !holder.getNodeId().equals(nodeId)) {

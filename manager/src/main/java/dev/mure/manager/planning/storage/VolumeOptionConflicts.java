@@ -32,55 +32,55 @@ public final class VolumeOptionConflicts {
      * @param before the spec that is being replaced; mounts that it already had are not checked again
      */
     public static Optional<String> conflict(ClusterState state, TaskSpec before, TaskSpec after) {
-        Set<Mount> known = LocalVolumes.named(before).map(VolumeOptionConflicts::volumeOf).collect(Collectors.toSet());
-        return LocalVolumes.named(after)
-                .filter(mount -> !known.contains(volumeOf(mount)) && isPlain(mount))
+        Set<Mount> unchanged = LocalVolumes.namedMounts(before).map(VolumeOptionConflicts::volumeOf).collect(Collectors.toSet());
+        return LocalVolumes.namedMounts(after)
+                .filter(mount -> !unchanged.contains(volumeOf(mount)) && isLiteral(mount))
                 .flatMap(mount -> conflict(state, mount).stream())
                 .findFirst();
     }
 
     private static Optional<String> conflict(ClusterState state, Mount mount) {
-        Map<String, String> wanted = options(mount);
-        Set<Map<String, String>> there = wanted.isEmpty() ? Set.of() : there(state, mount.getSource());
-        return there.isEmpty() || there.contains(wanted)
+        Map<String, String> requested = options(mount);
+        Set<Map<String, String>> existing = requested.isEmpty() ? Set.of() : knownOptions(state, mount.getSource());
+        return existing.isEmpty() || existing.contains(requested)
                 ? Optional.empty()
                 : Optional.of("volume " + mount.getSource() + " is there with "
-                        + without(there.iterator().next(), wanted) + ", not "
-                        + without(wanted, there.iterator().next()) + ": give the new one another name");
+                        + formatDifference(existing.iterator().next(), requested) + ", not "
+                        + formatDifference(requested, existing.iterator().next()) + ": give the new one another name");
     }
 
-    private static String without(Map<String, String> options, Map<String, String> others) {
-        String rest = options.entrySet()
+    private static String formatDifference(Map<String, String> options, Map<String, String> others) {
+        String difference = options.entrySet()
                 .stream()
                 .filter(option -> !others.entrySet().contains(option))
                 .map(option -> option.getKey() + "=" + option.getValue())
                 .collect(Collectors.joining(", "));
-        return rest.isEmpty() ? "no more options" : rest;
+        return difference.isEmpty() ? "no more options" : difference;
     }
 
     /**
      * Returns the option sets that the volume is known to have. A manually created volume may have options that no spec
      * mentions.
      */
-    private static Set<Map<String, String>> there(ClusterState state, String volume) {
-        Stream<Map<String, String>> noted = state.objectNamed(NamedObject.KindCase.VOLUME, volume)
+    private static Set<Map<String, String>> knownOptions(ClusterState state, String volume) {
+        Stream<Map<String, String>> recorded = state.objectNamed(NamedObject.KindCase.VOLUME, volume)
                 .stream()
-                .map(object -> map(object.getVolume().getOptionsList()));
+                .map(object -> toMap(object.getVolume().getOptionsList()));
         Stream<Map<String, String>> used = state.services()
                 .stream()
                 .flatMap(service -> state.tasksOfService(service.getId()).stream())
-                .filter(TaskStates::running)
-                .flatMap(task -> LocalVolumes.named(ExpandedSpec.of(state, task)))
+                .filter(TaskStates::isRunning)
+                .flatMap(task -> LocalVolumes.namedMounts(ExpandedSpec.of(state, task)))
                 .filter(mount -> mount.getSource().equals(volume))
                 .map(VolumeOptionConflicts::options);
-        return Stream.concat(noted, used).filter(options -> !options.isEmpty()).collect(Collectors.toCollection(
+        return Stream.concat(recorded, used).filter(options -> !options.isEmpty()).collect(Collectors.toCollection(
                 HashSet::new));
     }
 
     /** True if the mount has no templates. Values that differ per task are left to the agents to check. */
-    private static boolean isPlain(Mount mount) {
-        return !TaskTemplate.isValue(mount.getSource())
-                && options(mount).values().stream().noneMatch(TaskTemplate::isValue);
+    private static boolean isLiteral(Mount mount) {
+        return !TaskTemplate.isTemplated(mount.getSource())
+                && options(mount).values().stream().noneMatch(TaskTemplate::isTemplated);
     }
 
     private static Mount volumeOf(Mount mount) {
@@ -90,10 +90,10 @@ public final class VolumeOptionConflicts {
     }
 
     private static Map<String, String> options(Mount mount) {
-        return map(mount.getVolumeOptions().getDriverConfig().getOptionsList());
+        return toMap(mount.getVolumeOptions().getDriverConfig().getOptionsList());
     }
 
-    private static Map<String, String> map(List<Label> options) {
+    private static Map<String, String> toMap(List<Label> options) {
         Map<String, String> map = new TreeMap<>();
         options.forEach(option -> map.put(option.getKey(), option.getValue()));
         return map;

@@ -36,55 +36,55 @@ public final class VolumePlanner implements Planner {
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
-        Map<String, NamedObject> next = new TreeMap<>();
+        Map<String, NamedObject> updated = new TreeMap<>();
         Set<SlotId> slots = new TreeSet<>();
         for (Task task : changed.tasksIn(state)) {
             if (!LocalVolumes.of(state, task).isEmpty() && slots.add(new SlotId(task.getServiceId(), task.getSlot()))) {
-                note(state, task.getServiceId(), task.getSlot(), next);
+                recordSlot(state, task.getServiceId(), task.getSlot(), updated);
             }
         }
         if (!slots.isEmpty() || !changed.services().isEmpty() || !changed.nodes().isEmpty()) {
-            settle(state, next);
+            clearReleases(state, updated);
         }
-        for (NamedObject volume : toLookAt(state, changed)) {
-            NamedObject known = next.getOrDefault(volume.getName(), volume);
-            next.put(volume.getName(), VolumeRecords.keeping(known, holder -> counts(state, holder)));
+        for (NamedObject volume : volumesToReconcile(state, changed)) {
+            NamedObject recorded = updated.getOrDefault(volume.getName(), volume);
+            updated.put(volume.getName(), VolumeRecords.retainHolders(recorded, holder -> isRetained(state, holder)));
         }
-        Plan.Draft plan = new Plan.Draft();
-        next.forEach((name, volume) -> put(state, volume, plan));
+        Plan.Builder plan = new Plan.Builder();
+        updated.forEach((name, volume) -> put(state, volume, plan));
         return plan.build();
     }
 
     /** Records the volumes of one slot. Of several started tasks the newest counts, because it takes over. */
-    private static void note(ClusterState state, String serviceId, int slot, Map<String, NamedObject> next) {
+    private static void recordSlot(ClusterState state, String serviceId, int slot, Map<String, NamedObject> updated) {
         Map<String, Task> users = new TreeMap<>();
         for (Task task : state.tasksOfSlot(serviceId, slot)) {
-            if (hasStarted(task) && TaskStates.wanted(task) && !EffectiveTaskState.lost(state, task)) {
+            if (hasStarted(task) && TaskStates.isDesired(task) && !EffectiveTaskState.isLost(state, task)) {
                 LocalVolumes.of(state, task).forEach(volume -> users.put(volume, task));
             }
         }
-        users.forEach((name, task) -> noteUse(state, name, task, next));
+        users.forEach((name, task) -> recordUse(state, name, task, updated));
         for (Task task : state.tasksOfSlot(serviceId, slot)) {
-            if (TaskStates.wanted(task) && !EffectiveTaskState.lost(state, task) && !hasStarted(task)) {
-                noteStart(state, task, next);
+            if (TaskStates.isDesired(task) && !EffectiveTaskState.isLost(state, task) && !hasStarted(task)) {
+                recordStart(state, task, updated);
             }
         }
     }
 
     /** Records that the task's slot has its data on the task's node. */
-    static void noteUse(ClusterState state, String volume, Task task, Map<String, NamedObject> next) {
-        next.put(volume, VolumeRecords.with(known(state, volume, task, next), task.getNodeId(),
+    static void recordUse(ClusterState state, String volume, Task task, Map<String, NamedObject> updated) {
+        updated.put(volume, VolumeRecords.with(recordOf(state, volume, task, updated), task.getNodeId(),
                 DataLocator.slotOf(task), service -> state.service(service).isEmpty()));
     }
 
-    private static void noteStart(ClusterState state, Task task, Map<String, NamedObject> next) {
+    private static void recordStart(ClusterState state, Task task, Map<String, NamedObject> updated) {
         SlotKey slot = DataLocator.slotOf(task);
         for (String name : LocalVolumes.of(state, task)) {
             if (task.getStatus().getState() == TaskState.TASK_STATE_STARTING) {
-                next.put(name, VolumeRecords.starting(known(state, name, task, next), task.getNodeId(), slot));
+                updated.put(name, VolumeRecords.withStarting(recordOf(state, name, task, updated), task.getNodeId(), slot));
             } else if (task.getStatus().getState() == TaskState.TASK_STATE_FAILED && !mayOthersHaveWritten(state, task)
                     && state.objectNamed(NamedObject.KindCase.VOLUME, name).isPresent()) {
-                next.put(name, VolumeRecords.notStarted(known(state, name, task, next), task.getNodeId(), slot));
+                updated.put(name, VolumeRecords.withFailedStart(recordOf(state, name, task, updated), task.getNodeId(), slot));
             }
         }
     }
@@ -102,10 +102,10 @@ public final class VolumePlanner implements Planner {
                         || other.getStatus().getState() == TaskState.TASK_STATE_SHUTDOWN);
     }
 
-    private static NamedObject known(ClusterState state, String volume, Task user, Map<String, NamedObject> next) {
-        return Optional.ofNullable(next.get(volume))
+    private static NamedObject recordOf(ClusterState state, String volume, Task user, Map<String, NamedObject> updated) {
+        return Optional.ofNullable(updated.get(volume))
                 .or(() -> state.objectNamed(NamedObject.KindCase.VOLUME, volume))
-                .orElseGet(() -> VolumeRecords.begin(volume, ExpandedSpec.of(state, user)));
+                .orElseGet(() -> VolumeRecords.create(volume, ExpandedSpec.of(state, user)));
     }
 
     /** For a failed task, older agents indicate only by an exit code that it had started. */
@@ -123,13 +123,13 @@ public final class VolumePlanner implements Planner {
      * Clears the release of slots that have finished moving, or that stay after all, for example because an update was
      * reverted.
      */
-    private static void settle(ClusterState state, Map<String, NamedObject> next) {
+    private static void clearReleases(ClusterState state, Map<String, NamedObject> updated) {
         for (NamedObject volume : state.objects(NamedObject.KindCase.VOLUME)) {
             for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
                 for (SlotKey released : holder.getReleasedSlotsList()) {
-                    if (!moves(state, Slot.of(state, new SlotId(released.getServiceId(), released.getSlot())))) {
-                        next.put(volume.getName(),
-                                VolumeRecords.settled(next.getOrDefault(volume.getName(), volume), released));
+                    if (!isMoving(state, Slot.of(state, new SlotId(released.getServiceId(), released.getSlot())))) {
+                        updated.put(volume.getName(),
+                                VolumeRecords.clearRelease(updated.getOrDefault(volume.getName(), volume), released));
                     }
                 }
             }
@@ -137,12 +137,12 @@ public final class VolumePlanner implements Planner {
     }
 
     /** True if a task of the slot is waiting for a node or is about to be replaced. */
-    private static boolean moves(ClusterState state, Slot slot) {
-        List<Task> wanted = slot.wanted();
-        return wanted.size() > 1 || wanted.stream()
-                .anyMatch(task -> EffectiveTaskState.unassigned(task) || Eviction.due(state, task) || state
+    private static boolean isMoving(ClusterState state, Slot slot) {
+        List<Task> desired = slot.desiredTasks();
+        return desired.size() > 1 || desired.stream()
+                .anyMatch(task -> EffectiveTaskState.isUnassigned(task) || Eviction.isDue(state, task) || state
                         .service(task.getServiceId())
-                        .filter(service -> !new CurrentSpec(state, service).clean(task))
+                        .filter(service -> !new CurrentSpec(state, service).isUpToDate(task))
                         .isPresent());
     }
 
@@ -150,7 +150,7 @@ public final class VolumePlanner implements Planner {
      * Returns the changed volumes, or all volumes if a node was removed, because any of them may have been on that
      * node.
      */
-    private static List<NamedObject> toLookAt(ClusterState state, Changes changed) {
+    private static List<NamedObject> volumesToReconcile(ClusterState state, Changes changed) {
         return changed.nodes().stream().anyMatch(node -> state.node(node).isEmpty())
                 ? state.objects(NamedObject.KindCase.VOLUME)
                 : changed.objects()
@@ -164,16 +164,16 @@ public final class VolumePlanner implements Planner {
     /**
      * True if the holder is retained. The holder of a removed node is retained as long as a slot waits for its data.
      */
-    private static boolean counts(ClusterState state, VolumeHolder holder) {
+    private static boolean isRetained(ClusterState state, VolumeHolder holder) {
         return state.node(holder.getNodeId()).isPresent() || (!holder.getRemovedNodeName().isEmpty()
                 && !holder.getDeleting() && VolumeRecords.users(holder).findAny().isPresent());
     }
 
-    private static void put(ClusterState state, NamedObject volume, Plan.Draft plan) {
-        Optional<NamedObject> known = state.object(volume.getId());
+    private static void put(ClusterState state, NamedObject volume, Plan.Builder plan) {
+        Optional<NamedObject> recorded = state.object(volume.getId());
         if (volume.getVolume().getHoldersCount() == 0) {
-            known.ifPresent(object -> plan.removeObject(object.getId()));
-        } else if (!known.equals(Optional.of(volume))) {
+            recorded.ifPresent(object -> plan.removeObject(object.getId()));
+        } else if (!recorded.equals(Optional.of(volume))) {
             plan.put(volume);
         }
     }

@@ -26,9 +26,9 @@ public final class VolumeRecords {
      * Creates the record of a volume that has none yet, with the labels and options with which engines create the
      * volume.
      */
-    static NamedObject begin(String name, TaskSpec spec) {
+    static NamedObject create(String name, TaskSpec spec) {
         Mount mount =
-                LocalVolumes.named(spec).filter(other -> other.getSource().equals(name)).findFirst().orElseThrow();
+                LocalVolumes.namedMounts(spec).filter(other -> other.getSource().equals(name)).findFirst().orElseThrow();
         return NamedObject.newBuilder()
                 .setId("volume/" + name)
                 .setName(name)
@@ -45,26 +45,26 @@ public final class VolumeRecords {
      * @param isServiceGone tests whether a service id no longer exists; the slots of such a service are dropped from
      *     the node
      */
-    static NamedObject with(NamedObject volume, String nodeId, SlotKey slot, Predicate<String> gone) {
-        boolean known = volume.getVolume()
+    static NamedObject with(NamedObject volume, String nodeId, SlotKey slot, Predicate<String> isServiceGone) {
+        boolean alreadyRecorded = volume.getVolume()
                 .getHoldersList()
                 .stream()
                 .anyMatch(holder -> holder.getNodeId().equals(nodeId) && holder.getSlotsList().contains(slot));
-        if (known) {
+        if (alreadyRecorded) {
             return volume;
         }
         List<VolumeHolder> holders = new ArrayList<>();
-        VolumeHolder.Builder here = VolumeHolder.newBuilder().setNodeId(nodeId);
+        VolumeHolder.Builder nodeHolder = VolumeHolder.newBuilder().setNodeId(nodeId);
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
             if (holder.getNodeId().equals(nodeId)) {
-                here = withSlots(holder, other -> !gone.test(other.getServiceId())).toBuilder();
+                nodeHolder = retainSlots(holder, other -> !isServiceGone.test(other.getServiceId())).toBuilder();
             } else {
-                holders.add(bound(withSlots(holder, other -> !other.equals(slot)), slot));
+                holders.add(withoutRelease(retainSlots(holder, other -> !other.equals(slot)), slot));
             }
         }
-        List<SlotKey> slots = plus(here.getSlotsList(), slot);
-        List<SlotKey> starting = here.getStartingSlotsList().stream().filter(other -> !other.equals(slot)).toList();
-        holders.add(bound(here.clearSlots()
+        List<SlotKey> slots = plus(nodeHolder.getSlotsList(), slot);
+        List<SlotKey> starting = nodeHolder.getStartingSlotsList().stream().filter(other -> !other.equals(slot)).toList();
+        holders.add(withoutRelease(nodeHolder.clearSlots()
                 .addAllSlots(slots)
                 .clearStartingSlots()
                 .addAllStartingSlots(starting)
@@ -73,7 +73,7 @@ public final class VolumeRecords {
     }
 
     /** Records that a user released a slot, so that it may start elsewhere although there is data for it. */
-    static VolumeHolder released(VolumeHolder holder, SlotKey slot) {
+    static VolumeHolder withReleased(VolumeHolder holder, SlotKey slot) {
         return holder.getReleasedSlotsList().contains(slot)
                 ? holder
                 : holder.toBuilder()
@@ -83,11 +83,11 @@ public final class VolumeRecords {
     }
 
     /** Clears the release of a slot that has settled, which ties the slot to its data again. */
-    static NamedObject settled(NamedObject volume, SlotKey slot) {
-        return with(volume, volume.getVolume().getHoldersList().stream().map(holder -> bound(holder, slot)).toList());
+    static NamedObject clearRelease(NamedObject volume, SlotKey slot) {
+        return with(volume, volume.getVolume().getHoldersList().stream().map(holder -> withoutRelease(holder, slot)).toList());
     }
 
-    private static VolumeHolder bound(VolumeHolder holder, SlotKey slot) {
+    private static VolumeHolder withoutRelease(VolumeHolder holder, SlotKey slot) {
         return holder.getReleasedSlotsList().contains(slot)
                 ? holder.toBuilder()
                         .clearReleasedSlots()
@@ -103,21 +103,21 @@ public final class VolumeRecords {
      * Records that a slot is about to start with the volume on a node. The slot's data on another node remains its data
      * until it runs on this node.
      */
-    static NamedObject starting(NamedObject volume, String nodeId, SlotKey slot) {
+    static NamedObject withStarting(NamedObject volume, String nodeId, SlotKey slot) {
         List<VolumeHolder> holders = new ArrayList<>();
-        VolumeHolder here = VolumeHolder.newBuilder().setNodeId(nodeId).build();
+        VolumeHolder nodeHolder = VolumeHolder.newBuilder().setNodeId(nodeId).build();
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
             if (holder.getNodeId().equals(nodeId)) {
-                here = holder;
+                nodeHolder = holder;
             } else {
                 holders.add(withoutStart(holder, slot));
             }
         }
-        if (users(here).anyMatch(slot::equals)) {
+        if (users(nodeHolder).anyMatch(slot::equals)) {
             return volume;
         }
-        List<SlotKey> starting = plus(here.getStartingSlotsList(), slot);
-        holders.add(here.toBuilder().clearStartingSlots().addAllStartingSlots(starting).build());
+        List<SlotKey> starting = plus(nodeHolder.getStartingSlotsList(), slot);
+        holders.add(nodeHolder.toBuilder().clearStartingSlots().addAllStartingSlots(starting).build());
         return with(volume, holders);
     }
 
@@ -127,7 +127,7 @@ public final class VolumeRecords {
     }
 
     /** Records that the slot failed to start on the node, which leaves at most an empty volume there. */
-    static NamedObject notStarted(NamedObject volume, String nodeId, SlotKey slot) {
+    static NamedObject withFailedStart(NamedObject volume, String nodeId, SlotKey slot) {
         return with(volume, volume.getVolume().getHoldersList().stream()
                 .map(holder -> holder.getNodeId().equals(nodeId) ? withoutStart(holder, slot) : holder)
                 .toList());
@@ -143,7 +143,7 @@ public final class VolumeRecords {
     }
 
     /** Returns the volumes of which the node has data, or had data when it was removed. */
-    public static List<NamedObject> on(ClusterState state, String nodeId) {
+    public static List<NamedObject> onNode(ClusterState state, String nodeId) {
         return state.objects(NamedObject.KindCase.VOLUME)
                 .stream()
                 .filter(volume -> holder(volume, nodeId).isPresent())
@@ -165,7 +165,7 @@ public final class VolumeRecords {
     }
 
     /** Returns the volume with only the matching holders. */
-    static NamedObject keeping(NamedObject volume, Predicate<VolumeHolder> holders) {
+    static NamedObject retainHolders(NamedObject volume, Predicate<VolumeHolder> holders) {
         return with(volume, volume.getVolume().getHoldersList().stream().filter(holders).toList());
     }
 
@@ -178,12 +178,12 @@ public final class VolumeRecords {
     }
 
     /** Returns the holder with only the matching slots and starting slots. */
-    public static VolumeHolder withSlots(VolumeHolder holder, Predicate<SlotKey> kept) {
+    public static VolumeHolder retainSlots(VolumeHolder holder, Predicate<SlotKey> filter) {
         return holder.toBuilder()
                 .clearSlots()
-                .addAllSlots(holder.getSlotsList().stream().filter(kept).toList())
+                .addAllSlots(holder.getSlotsList().stream().filter(filter).toList())
                 .clearStartingSlots()
-                .addAllStartingSlots(holder.getStartingSlotsList().stream().filter(kept).toList())
+                .addAllStartingSlots(holder.getStartingSlotsList().stream().filter(filter).toList())
                 .build();
     }
 }

@@ -16,23 +16,23 @@ public final class CompatiblePorts {
     private CompatiblePorts() {}
 
     public static List<IngressPort> of(NodeDescription agent, List<IngressPort> ports) {
-        return knowsAll(agent, ports) ? ports : ports.stream().filter(port -> AgentCompatibility.knows(agent, port)).toList();
+        return supportsAll(agent, ports) ? ports : ports.stream().filter(port -> AgentCompatibility.supportsPort(agent, port)).toList();
     }
 
     /** Filters the ports of all routes for the agent. */
-    public static Routes in(Routes routes, NodeDescription agent) {
-        if (routes.getChangedList().stream().allMatch(route -> knowsAll(agent, route.getPortsList()))) {
+    public static Routes filter(Routes routes, NodeDescription agent) {
+        if (routes.getChangedList().stream().allMatch(route -> supportsAll(agent, route.getPortsList()))) {
             return routes;
         }
-        Routes.Builder known = routes.toBuilder();
-        for (Route.Builder route : known.getChangedBuilderList()) {
+        Routes.Builder filtered = routes.toBuilder();
+        for (Route.Builder route : filtered.getChangedBuilderList()) {
             List<IngressPort> ports = of(agent, route.getPortsList());
             route.clearPorts().addAllPorts(ports);
         }
-        return known.build();
+        return filtered.build();
     }
 
-    private static boolean knowsAll(NodeDescription agent, List<IngressPort> ports) {
-        return ports.stream().allMatch(port -> AgentCompatibility.knows(agent, port));
+    private static boolean supportsAll(NodeDescription agent, List<IngressPort> ports) {
+        return ports.stream().allMatch(port -> AgentCompatibility.supportsPort(agent, port));
     }
 }

@@ -37,7 +37,7 @@ final class ContainerRoutes {
 
     /** Returns the node's route; empty if the node has no plain containers in attachable networks, or is down. */
     static Optional<Route> of(ClusterState state, String nodeId) {
-        return state.node(nodeId).filter(TaskStates::passesOn).filter(MeshNodes::takesPart)
+        return state.node(nodeId).filter(TaskStates::isProxying).filter(MeshNodes::isMember)
                 .map(node -> node.getContainers().getContainersList().stream()
                         .map(container -> withOwnEndpoints(state, node, container))
                         .filter(container -> container.getEndpointsCount() > 0)
@@ -54,18 +54,18 @@ final class ContainerRoutes {
     private static AttachedContainer withOwnEndpoints(ClusterState state, Node node, AttachedContainer container) {
         return container.toBuilder().clearEndpoints()
                 .addAllEndpoints(container.getEndpointsList().stream()
-                        .filter(endpoint -> isOwn(state, node.getMeshNumber(), endpoint)).toList())
+                        .filter(endpoint -> isInNodeSubnet(state, node.getMeshNumber(), endpoint)).toList())
                 .build();
     }
 
-    private static boolean isOwn(ClusterState state, int node, ContainerEndpoint endpoint) {
+    private static boolean isInNodeSubnet(ClusterState state, int node, ContainerEndpoint endpoint) {
         Optional<AddressRange> address = AddressRange.parse(endpoint.getAddress())
-                .filter(one -> one.address(0).equals(endpoint.getAddress()));
+                .filter(range -> range.address(0).equals(endpoint.getAddress()));
         return TaskNetworks.find(state, endpoint.getNetworkId())
                 .map(NamedObject::getNetwork)
                 .filter(Network::getAttachable)
-                .flatMap(NetworkLayouts::parts)
-                .filter(parts -> node <= parts.nodes() && address.filter(parts.ofNode(node)::contains).isPresent())
+                .flatMap(NetworkLayouts::subnetLayout)
+                .filter(layout -> node <= layout.maxNodes() && address.filter(layout.nodeSubnet(node)::contains).isPresent())
                 .isPresent();
     }
 }

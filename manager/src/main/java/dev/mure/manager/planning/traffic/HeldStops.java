@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 public final class HeldStops {
 
     /** Maximum state time for which a node that does not acknowledge the routes can hold a stop. */
-    public static final long LONGEST_MILLIS = 5_000;
+    public static final long MAX_HOLD_MILLIS = 5_000;
     /** Time that agents give a process to accept the connections that have already reached it. */
-    private static final long ACCEPTING_MILLIS = 3_000;
+    private static final long ACCEPT_GRACE_MILLIS = 3_000;
     private static final Comparator<DelayedService> BY_SERVICE = Comparator.comparing(DelayedService::getServiceId);
 
     private HeldStops() {}
@@ -41,32 +41,32 @@ public final class HeldStops {
 
     /** True if the routes are settled and only the shutdown delay holds the stop. */
     public static boolean isDelayed(ClusterState state, Task task) {
-        if (!task.hasLeaving() || !TaskStates.running(task) || awaitsRoutes(state, task)) {
+        if (!task.hasLeaving() || !TaskStates.isRunning(task) || awaitsRoutes(state, task)) {
             return false;
         }
-        List<DelayedService> delayed = settled(state).getDelayedList();
+        List<DelayedService> delayed = settledRoutes(state).getDelayedList();
         int position = Collections.binarySearch(delayed,
                 DelayedService.newBuilder().setServiceId(task.getServiceId()).build(), BY_SERVICE);
         return position >= 0 && task.getLeaving().getVersion() > delayed.get(position).getReleasedIndex();
     }
 
     /** True if any stop is held, or the end of a shutdown delay has yet to be recorded. */
-    public static boolean needRelease(ClusterState state) {
-        return settled(state).getDelayedCount() > 0 || !in(state).isEmpty();
+    public static boolean needsRelease(ClusterState state) {
+        return settledRoutes(state).getDelayedCount() > 0 || !awaitingRoutes(state).isEmpty();
     }
 
     private static boolean awaitsRoutes(ClusterState state, Task task) {
-        return task.hasLeaving() && TaskStates.running(task)
-                && Long.compareUnsigned(task.getLeaving().getVersion(), settled(state).getIndex()) > 0;
+        return task.hasLeaving() && TaskStates.isRunning(task)
+                && Long.compareUnsigned(task.getLeaving().getVersion(), settledRoutes(state).getIndex()) > 0;
     }
 
     /** Returns the desired state to send to the task's agent: the previous one while the stop is held. */
-    public static DesiredState order(ClusterState state, Task task) {
+    public static DesiredState effectiveDesiredState(ClusterState state, Task task) {
         return isHeld(state, task) ? task.getLeaving().getOrder() : task.getDesired();
     }
 
     /** Returns the tasks whose stop waits for nodes to acknowledge routes, ordered by id. */
-    public static List<Task> in(ClusterState state) {
+    public static List<Task> awaitingRoutes(ClusterState state) {
         List<Task> leaving = state.leavingTasks();
         return leaving.isEmpty() ? leaving : leaving.stream().filter(task -> awaitsRoutes(state, task)).toList();
     }
@@ -75,14 +75,14 @@ public final class HeldStops {
      * Describes when the task gets its stop signal, if that takes noticeably long:
      * {@code stops when n2 sends it no more connections}. Otherwise returns an empty string.
      */
-    public static String whyLate(ClusterState state, Task task) {
+    public static String delayReason(ClusterState state, Task task) {
         if (isDelayed(state, task)) {
             return "keeps serving until its shutdown delay is over";
         }
         if (!isHeld(state, task)) {
-            return whyItDrains(state, task);
+            return drainReason(state, task);
         }
-        List<String> nodes = settled(state).getAwaitedNodeIdsList();
+        List<String> nodes = settledRoutes(state).getAwaitedNodeIdsList();
         return nodes.isEmpty()
                 ? ""
                 : "stops when " + nodes.stream().map(id -> state.node(id).map(Node::getName).orElse(id))
@@ -90,12 +90,12 @@ public final class HeldStops {
                         + " it no more connections";
     }
 
-    private static String whyItDrains(ClusterState state, Task task) {
-        long left = task.getLeaving().getClockMillis() + LONGEST_MILLIS - state.clockMillis();
+    private static String drainReason(ClusterState state, Task task) {
+        long remainingMillis = task.getLeaving().getClockMillis() + MAX_HOLD_MILLIS - state.clockMillis();
         return state.service(task.getServiceId())
                 .map(service -> service.getEndpoint().getDrainPeriod())
-                .filter(period -> task.hasLeaving() && TaskStates.running(task)
-                        && Durations.isPositive(period) && left + Durations.toMillis(period) > 0)
+                .filter(period -> task.hasLeaving() && TaskStates.isRunning(task)
+                        && Durations.isPositive(period) && remainingMillis + Durations.toMillis(period) > 0)
                 .map(_ -> "stops when its connections have ended, or its drain period has")
                 .orElse("");
     }
@@ -105,15 +105,15 @@ public final class HeldStops {
      * delay and drain period are summed, because an agent that is older, or was restarted in between, does not overlap
      * them.
      */
-    public static long longestMillis(Service service) {
+    public static long maxStopDelayMillis(Service service) {
         EndpointSpec endpoint = service.getEndpoint();
-        boolean isCalled = endpoint.getPortsCount() > 0 || service.getVirtualIpsCount() > 0
+        boolean isRouted = endpoint.getPortsCount() > 0 || service.getVirtualIpsCount() > 0
                 || endpoint.getMode() == EndpointSpec.Mode.DNSRR;
         return ShutdownDelay.millis(service)
-                + (isCalled ? LONGEST_MILLIS + ACCEPTING_MILLIS + Durations.toMillis(endpoint.getDrainPeriod()) : 0);
+                + (isRouted ? MAX_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + Durations.toMillis(endpoint.getDrainPeriod()) : 0);
     }
 
-    static SettledRoutes settled(ClusterState state) {
+    static SettledRoutes settledRoutes(ClusterState state) {
         return state.cluster().map(Cluster::getSettledRoutes).orElseGet(SettledRoutes::getDefaultInstance);
     }
 }

@@ -20,15 +20,15 @@ import java.util.function.ToLongFunction;
 public final class RouteConvergence {
 
     /** Time for a task to accept the connections that had just reached it when the last node acknowledged. */
-    static final long PAUSE_MILLIS = 100;
+    static final long GRACE_MILLIS = 100;
     /** Nodes that take longer than this to acknowledge are listed as awaited. */
-    static final long NOTICEABLE_MILLIS = 1_000;
-    private static final int MOST_NAMED = 10;
+    static final long SLOW_ACK_MILLIS = 1_000;
+    private static final int MAX_AWAITED_NODES = 10;
 
-    private record Confirmed(long index, long sinceMillis) {}
+    private record Ack(long index, long sinceMillis) {}
 
     /** Indexes acknowledged by all nodes, strictly increasing. Only the first one's grace time can have elapsed. */
-    private final Deque<Confirmed> confirmed = new ArrayDeque<>();
+    private final Deque<Ack> acks = new ArrayDeque<>();
 
     /**
      * Checks which held stops can be released.
@@ -37,9 +37,9 @@ public final class RouteConvergence {
      *     none
      * @return the value to write to the state; empty if nothing has changed
      */
-    public Optional<SettledRoutes> look(ClusterState state, ToLongFunction<Node> taken, long nowMillis) {
-        SettledRoutes settled = new DelayedStops(state).applyTo(settle(state, taken, nowMillis), nowMillis);
-        return Optional.of(settled).filter(next -> !next.equals(HeldStops.settled(state)));
+    public Optional<SettledRoutes> check(ClusterState state, ToLongFunction<Node> ackedIndex, long nowMillis) {
+        SettledRoutes settled = new DelayedStops(state).applyTo(settle(state, ackedIndex, nowMillis), nowMillis);
+        return Optional.of(settled).filter(next -> !next.equals(HeldStops.settledRoutes(state)));
     }
 
     /**
@@ -50,32 +50,32 @@ public final class RouteConvergence {
         return Mutation.newBuilder().setSettleRoutes(new DelayedStops(pending).applyTo(settled, nowMillis)).build();
     }
 
-    private SettledRoutes settle(ClusterState state, ToLongFunction<Node> taken, long nowMillis) {
-        List<Task> held = HeldStops.in(state);
+    private SettledRoutes settle(ClusterState state, ToLongFunction<Node> ackedIndex, long nowMillis) {
+        List<Task> held = HeldStops.awaitingRoutes(state);
         if (held.isEmpty()) {
-            confirmed.clear();
-            return HeldStops.settled(state);
+            acks.clear();
+            return HeldStops.settledRoutes(state);
         }
-        List<Node> nodes = state.nodes().stream().filter(TaskStates::passesOn).toList();
-        long confirmedByAll = nodes.stream().mapToLong(taken).min().orElse(state.index());
-        long reliable = Math.min(confirmedByAll, confirmedForLong(confirmedByAll, nowMillis));
-        long index = HeldStops.settled(state).getIndex();
-        long oldestLeft = Long.MAX_VALUE;
-        long leftSince = nowMillis;
+        List<Node> nodes = state.nodes().stream().filter(TaskStates::isProxying).toList();
+        long ackedByAll = nodes.stream().mapToLong(ackedIndex).min().orElse(state.index());
+        long stableIndex = Math.min(ackedByAll, advanceStableIndex(ackedByAll, nowMillis));
+        long index = HeldStops.settledRoutes(state).getIndex();
+        long oldestHeldVersion = Long.MAX_VALUE;
+        long oldestHeldSince = nowMillis;
         for (Task task : held) {
             long version = task.getLeaving().getVersion();
             long since = task.getLeaving().getClockMillis();
-            if (version <= reliable || nowMillis - since >= HeldStops.LONGEST_MILLIS) {
+            if (version <= stableIndex || nowMillis - since >= HeldStops.MAX_HOLD_MILLIS) {
                 index = Math.max(index, version);
-            } else if (version < oldestLeft) {
-                oldestLeft = version;
-                leftSince = since;
+            } else if (version < oldestHeldVersion) {
+                oldestHeldVersion = version;
+                oldestHeldSince = since;
             }
         }
         SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(index);
-        if (nowMillis - leftSince >= NOTICEABLE_MILLIS) {
-            long awaited = oldestLeft;
-            nodes.stream().filter(node -> taken.applyAsLong(node) < awaited).map(Node::getId).limit(MOST_NAMED)
+        if (nowMillis - oldestHeldSince >= SLOW_ACK_MILLIS) {
+            long awaitedIndex = oldestHeldVersion;
+            nodes.stream().filter(node -> ackedIndex.applyAsLong(node) < awaitedIndex).map(Node::getId).limit(MAX_AWAITED_NODES)
                     .forEach(settled::addAwaitedNodeIds);
         }
         return settled.build();
@@ -85,17 +85,17 @@ public final class RouteConvergence {
      * Records the index that all nodes have acknowledged, and returns the highest such index that is at least
      * {@link #GRACE_MILLIS} old; 0 if there is none.
      */
-    private long confirmedForLong(long now, long nowMillis) {
-        if (confirmed.isEmpty() || confirmed.getLast().index < now) {
-            confirmed.add(new Confirmed(now, nowMillis));
+    private long advanceStableIndex(long ackedByAll, long nowMillis) {
+        if (acks.isEmpty() || acks.getLast().index < ackedByAll) {
+            acks.add(new Ack(ackedByAll, nowMillis));
         }
-        long reliable = 0;
-        while (!confirmed.isEmpty() && nowMillis - confirmed.getFirst().sinceMillis >= PAUSE_MILLIS) {
-            reliable = confirmed.removeFirst().index;
+        long stableIndex = 0;
+        while (!acks.isEmpty() && nowMillis - acks.getFirst().sinceMillis >= GRACE_MILLIS) {
+            stableIndex = acks.removeFirst().index;
         }
-        if (reliable > 0) {
-            confirmed.addFirst(new Confirmed(reliable, nowMillis - PAUSE_MILLIS));
+        if (stableIndex > 0) {
+            acks.addFirst(new Ack(stableIndex, nowMillis - GRACE_MILLIS));
         }
-        return reliable;
+        return stableIndex;
     }
 }

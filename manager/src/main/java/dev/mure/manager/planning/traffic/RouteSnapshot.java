@@ -48,34 +48,34 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
 
     private Map<String, Route> servicesAfter(ClusterState state, StateDelta delta) {
         Map<String, Optional<Route>> changed = new HashMap<>();
-        for (String service : concerned(state, delta)) {
-            Optional<Route> now = ContainerRoutes.nodeOf(service)
+        for (String routeId : affectedRouteIds(state, delta)) {
+            Optional<Route> current = ContainerRoutes.nodeOf(routeId)
                     .map(node -> ContainerRoutes.of(state, node))
-                    .orElseGet(() -> ServiceRoutes.of(state, service));
-            if (!now.equals(Optional.ofNullable(services.get(service)))) {
-                changed.put(service, now);
+                    .orElseGet(() -> ServiceRoutes.of(state, routeId));
+            if (!current.equals(Optional.ofNullable(services.get(routeId)))) {
+                changed.put(routeId, current);
             }
         }
         if (changed.isEmpty()) {
             return services;
         }
         Map<String, Route> all = new HashMap<>(services);
-        changed.forEach((service, route) -> all.compute(service, (_, _) -> route.orElse(null)));
+        changed.forEach((routeId, route) -> all.compute(routeId, (_, _) -> route.orElse(null)));
         return Map.copyOf(all);
     }
 
-    private Set<String> concerned(ClusterState state, StateDelta delta) {
-        Set<String> concerned = new HashSet<>(delta.services());
+    private Set<String> affectedRouteIds(ClusterState state, StateDelta delta) {
+        Set<String> affected = new HashSet<>(delta.services());
         if (delta.restored()) {
-            concerned.addAll(services.keySet());
-            state.services().stream().map(Service::getId).forEach(concerned::add);
-            state.nodes().forEach(node -> concerned.add(ContainerRoutes.id(node.getId())));
+            affected.addAll(services.keySet());
+            state.services().stream().map(Service::getId).forEach(affected::add);
+            state.nodes().forEach(node -> affected.add(ContainerRoutes.id(node.getId())));
         }
         for (String node : delta.nodes()) {
-            concerned.add(ContainerRoutes.id(node));
-            state.tasksOnNode(node).stream().map(Task::getServiceId).forEach(concerned::add);
+            affected.add(ContainerRoutes.id(node));
+            state.tasksOnNode(node).stream().map(Task::getServiceId).forEach(affected::add);
         }
-        return concerned;
+        return affected;
     }
 
     private static List<String> removedNodes(ClusterState state) {
@@ -88,8 +88,8 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
      *
      * @param index the index of a state that has these routes
      */
-    public List<Routes> complete(long index) {
-        return messages(index, Routes.newBuilder().setComplete(true).setMesh(mesh).addAllRemovedNodeIds(removedNodes),
+    public List<Routes> fullSync(long index) {
+        return toMessages(index, Routes.newBuilder().setComplete(true).setMesh(mesh).addAllRemovedNodeIds(removedNodes),
                 changedSince(NONE, UnaryOperator.identity()));
     }
 
@@ -98,59 +98,59 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
      *
      * @param supportsTargetChanges true if the agent supports {@link TargetChanges}
      */
-    public List<Routes> since(RouteSnapshot told, long index, boolean byTargets) {
+    public List<Routes> diffFrom(RouteSnapshot previous, long index, boolean supportsTargetChanges) {
         Routes.Builder first = Routes.newBuilder();
-        told.services.keySet().stream().filter(id -> !services.containsKey(id)).sorted()
+        previous.services.keySet().stream().filter(id -> !services.containsKey(id)).sorted()
                 .forEach(first::addRemovedServiceIds);
-        Set<String> known = Set.copyOf(told.removedNodes);
-        removedNodes.stream().filter(id -> !known.contains(id)).forEach(first::addRemovedNodeIds);
-        if (!mesh.equals(told.mesh)) {
+        Set<String> previouslyRemoved = Set.copyOf(previous.removedNodes);
+        removedNodes.stream().filter(id -> !previouslyRemoved.contains(id)).forEach(first::addRemovedNodeIds);
+        if (!mesh.equals(previous.mesh)) {
             first.setMesh(mesh);
         }
-        return messages(index, first, changedSince(told, route -> byTargets ? told.shortened(route) : route));
+        return toMessages(index, first, changedSince(previous, route -> supportsTargetChanges ? previous.deltaEncode(route) : route));
     }
 
-    private List<Route> changedSince(RouteSnapshot told, UnaryOperator<Route> form) {
+    private List<Route> changedSince(RouteSnapshot previous, UnaryOperator<Route> encoder) {
         return services.entrySet().stream()
-                .filter(route -> !route.getValue().equals(told.services.get(route.getKey())))
+                .filter(route -> !route.getValue().equals(previous.services.get(route.getKey())))
                 .sorted(Map.Entry.comparingByKey())
-                .map(route -> form.apply(route.getValue()))
+                .map(route -> encoder.apply(route.getValue()))
                 .toList();
     }
 
     /** Returns a newer route with its targets encoded as changes relative to this snapshot. */
-    private Route shortened(Route later) {
-        Route before = services.get(later.getServiceId());
+    private Route deltaEncode(Route updated) {
+        Route before = services.get(updated.getServiceId());
         if (before == null) {
-            return later;
+            return updated;
         }
-        Route.Builder shortened = later.toBuilder().clearTargets().clearStarting()
-                .setTargetChanges(changes(before.getTargetsList(), later.getTargetsList()));
-        if (before.getStartingCount() > 0 || later.getStartingCount() > 0) {
-            shortened.setStartingChanges(changes(before.getStartingList(), later.getStartingList()));
+        Route.Builder encoded = updated.toBuilder().clearTargets().clearStarting()
+                .setTargetChanges(diffTargets(before.getTargetsList(), updated.getTargetsList()));
+        if (before.getStartingCount() > 0 || updated.getStartingCount() > 0) {
+            encoded.setStartingChanges(diffTargets(before.getStartingList(), updated.getStartingList()));
         }
-        return shortened.build();
+        return encoded.build();
     }
 
-    private static TargetChanges changes(List<RouteTarget> before, List<RouteTarget> later) {
-        Map<String, RouteTarget> gone = new LinkedHashMap<>();
-        before.forEach(target -> gone.put(target.getTaskId(), target));
+    private static TargetChanges diffTargets(List<RouteTarget> before, List<RouteTarget> updated) {
+        Map<String, RouteTarget> removed = new LinkedHashMap<>();
+        before.forEach(target -> removed.put(target.getTaskId(), target));
         TargetChanges.Builder changes = TargetChanges.newBuilder();
-        for (RouteTarget target : later) {
-            if (!gone.remove(target.getTaskId(), target)) {
+        for (RouteTarget target : updated) {
+            if (!removed.remove(target.getTaskId(), target)) {
                 changes.addAdded(target);
             }
         }
-        return changes.addAllRemovedTaskIds(gone.keySet()).build();
+        return changes.addAllRemovedTaskIds(removed.keySet()).build();
     }
 
-    private static List<Routes> messages(long index, Routes.Builder first, List<Route> changed) {
+    private static List<Routes> toMessages(long index, Routes.Builder first, List<Route> changed) {
         List<Routes> messages = new ArrayList<>();
-        List<List<Route>> parts = MessageChunks.of(changed, Integer.MAX_VALUE);
-        for (List<Route> part : parts) {
+        List<List<Route>> chunks = MessageChunks.of(changed, Integer.MAX_VALUE);
+        for (List<Route> chunk : chunks) {
             Routes.Builder message = messages.isEmpty() ? first : Routes.newBuilder();
             messages.add(
-                    message.setIndex(index).addAllChanged(part).setMore(messages.size() < parts.size() - 1).build());
+                    message.setIndex(index).addAllChanged(chunk).setMore(messages.size() < chunks.size() - 1).build());
         }
         return messages;
     }

@@ -31,40 +31,40 @@ public final class ServiceRoutes {
             List<RouteNetwork> networks = networks(state, service);
             return service.getEndpoint().getPortsCount() == 0 && networks.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(route(state, service, networks));
+                    : Optional.of(buildRoute(state, service, networks));
         });
     }
 
-    private static Route route(ClusterState state, Service service, List<RouteNetwork> networks) {
+    private static Route buildRoute(ClusterState state, Service service, List<RouteNetwork> networks) {
         Route.Builder route = Route.newBuilder()
                 .setServiceId(service.getId())
                 .setServiceName(service.getName())
-                .setStack(StackLabel.in(service.getLabelsList()).orElse(""))
+                .setStack(StackLabel.stackOf(service.getLabelsList()).orElse(""))
                 // While an import is held, the swarm still serves these ports.
                 .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllNetworks(networks);
-        boolean othersComing = false;
+        boolean hasLiveTasks = false;
         for (Task task : state.tasksOfService(service.getId())) {
             Optional<Node> node = state.node(task.getNodeId());
-            if (node.isEmpty() || !TaskStates.called(task, service)) {
+            if (node.isEmpty() || !TaskStates.isAddressable(task, service)) {
                 continue;
             }
-            boolean serves = TaskStates.reached(task, node.get());
-            if (TaskStates.passesOn(node.get())) {
-                othersComing |= TaskStates.wanted(task) && !TaskStates.ended(task);
-                if (serves) {
+            boolean isServing = TaskStates.isRoutable(task, node.get());
+            if (TaskStates.isProxying(node.get())) {
+                hasLiveTasks |= TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
+                if (isServing) {
                     route.addTargets(target(service, task, node.get()));
                 } else if (isStarting(task)) {
                     route.addStarting(RouteTarget.newBuilder().setTaskId(task.getId()).setSlot(task.getSlot())
                             .addAllAddresses(task.getAddressesList()));
                 }
-            } else if (serves && node.get().getState() == NodeState.NODE_STATE_DOWN) {
+            } else if (isServing && node.get().getState() == NodeState.NODE_STATE_DOWN) {
                 route.addAway(target(service, task, node.get()).clearTrafficAddress());
             }
         }
         // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
-                && (route.getAwayCount() == 0 || othersComing)).build();
+                && (route.getAwayCount() == 0 || hasLiveTasks)).build();
     }
 
     /**
@@ -72,8 +72,8 @@ public final class ServiceRoutes {
      * starts.
      */
     private static boolean isStarting(Task task) {
-        return task.getAddressesCount() > 0 && TaskStates.wanted(task)
-                && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING);
+        return task.getAddressesCount() > 0 && TaskStates.isDesired(task)
+                && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING);
     }
 
     private static RouteTarget.Builder target(Service service, Task task, Node node) {
@@ -83,14 +83,14 @@ public final class ServiceRoutes {
                 .addAllAddresses(task.getAddressesList())
                 .setNodeId(node.getId())
                 .setTrafficAddress(node.getDescription().getTrafficAddress())
-                .setDatagrams(takesDatagrams(node, service));
+                .setDatagrams(supportsDatagrams(node, service));
     }
 
-    private static boolean takesDatagrams(Node node, Service service) {
+    private static boolean supportsDatagrams(Node node, Service service) {
         return service.getEndpoint().getPortsList().stream()
                 .filter(port -> port.getProtocol() == PortConfig.Protocol.UDP)
                 .findAny()
-                .filter(port -> AgentCompatibility.knows(node.getDescription(), port))
+                .filter(port -> AgentCompatibility.supportsPort(node.getDescription(), port))
                 .isPresent();
     }
 

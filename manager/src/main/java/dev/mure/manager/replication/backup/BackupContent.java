@@ -75,51 +75,51 @@ public final class BackupContent {
      *     problem
      */
     public static ClusterState read(BackupHeader header, InputStream in) throws IOException {
-        requireKnown(header);
+        requireSupported(header);
         CodedInputStream coded = CodedInputStream.newInstance(in, BUFFER_BYTES);
         try {
             SnapshotHeader snapshot = SnapshotHeader.parseFrom(coded.readByteArray());
-            ClusterState state = ClusterState.restore(snapshot, new Records(coded, snapshot.getRecords()));
+            ClusterState state = ClusterState.restore(snapshot, new RecordIterator(coded, snapshot.getRecords()));
             coded.resetSizeCounter();
-            if (!coded.isAtEnd() || !agrees(header, state)) {
+            if (!coded.isAtEnd() || !matches(header, state)) {
                 throw new IOException("is damaged: it does not hold what its header says");
             }
             return state;
         } catch (InvalidProtocolBufferException e) {
             throw new IOException("is damaged: " + e.getMessage(), e);
-        } catch (UnreadableRecord e) {
+        } catch (UnreadableRecordException e) {
             throw e.cause;
         }
     }
 
-    private static void requireKnown(BackupHeader header) {
-        if (header.getContentFormat() != FORMAT || header.getFeatureLevel() > FeatureLevel.OWN) {
+    private static void requireSupported(BackupHeader header) {
+        if (header.getContentFormat() != FORMAT || header.getFeatureLevel() > FeatureLevel.CURRENT) {
             throw new UnsupportedEntryException("has content of format " + header.getContentFormat()
                     + " and feature level " + header.getFeatureLevel() + ", this build knows format " + FORMAT
-                    + " and level " + FeatureLevel.OWN + ": use the build that wrote it, Mure "
+                    + " and level " + FeatureLevel.CURRENT + ": use the build that wrote it, Mure "
                     + header.getMureVersion());
         }
     }
 
-    private static boolean agrees(BackupHeader header, ClusterState state) {
+    private static boolean matches(BackupHeader header, ClusterState state) {
         return state.cluster().filter(cluster -> cluster.getId().equals(header.getClusterId())).isPresent()
                 && state.index() == header.getIndex();
     }
 
     /** Reads records lazily, so that the whole content is never in memory alongside the state. */
-    private static final class Records implements Iterator<SnapshotRecord> {
+    private static final class RecordIterator implements Iterator<SnapshotRecord> {
 
         private final CodedInputStream in;
-        private long left;
+        private long remaining;
 
-        Records(CodedInputStream in, long count) {
+        RecordIterator(CodedInputStream in, long count) {
             this.in = in;
-            left = count;
+            remaining = count;
         }
 
         @Override
         public boolean hasNext() {
-            return left > 0;
+            return remaining > 0;
         }
 
         @Override
@@ -127,26 +127,26 @@ public final class BackupContent {
             if (!hasNext()) {
                 throw new NoSuchElementException();
             }
-            left--;
+            remaining--;
             try {
                 in.resetSizeCounter();
                 return SnapshotRecord.parseFrom(in.readByteArray());
             } catch (InvalidProtocolBufferException e) {
-                throw new UnreadableRecord(new IOException("is damaged: " + e.getMessage(), e));
+                throw new UnreadableRecordException(new IOException("is damaged: " + e.getMessage(), e));
             } catch (IOException e) {
-                throw new UnreadableRecord(e);
+                throw new UnreadableRecordException(e);
             }
         }
     }
 
     /** Carries an {@link IOException} out of the iterator. */
-    private static final class UnreadableRecord extends RuntimeException {
+    private static final class UnreadableRecordException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
         private final IOException cause;
 
-        UnreadableRecord(IOException cause) {
+        UnreadableRecordException(IOException cause) {
             super(cause.getMessage(), cause);
             this.cause = cause;
         }

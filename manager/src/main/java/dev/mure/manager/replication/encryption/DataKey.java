@@ -27,7 +27,7 @@ public record DataKey(int id, SecretKey secret) {
     }
 
     /** Generates a key, which is unpredictable if {@code random} is cryptographically secure. */
-    public static DataKey fresh(int id, RandomGenerator random) {
+    public static DataKey generate(int id, RandomGenerator random) {
         byte[] bytes = new byte[BYTES];
         random.nextBytes(bytes);
         return of(id, bytes);

@@ -18,7 +18,7 @@ public final class DataKeys {
          *
          * @param lock the lock that protects the keys
          */
-        void keep(KeyRing ring, KeyLock lock) throws IOException;
+        void save(KeyRing ring, KeyLock lock) throws IOException;
     }
 
     private static final Logger log = LoggerFactory.getLogger(DataKeys.class);
@@ -58,7 +58,7 @@ public final class DataKeys {
      * @throws IOException if the keys cannot be stored, in which case they are not added
      */
     public synchronized void add(Collection<DataKey> keys) throws IOException {
-        change(ring.with(keys), lock);
+        update(ring.with(keys), lock);
     }
 
     /**
@@ -67,8 +67,8 @@ public final class DataKeys {
      * @param newLock the lock according to the state that introduced the keys; ignored if the current lock is newer
      * @throws IOException if the keys cannot be stored, in which case nothing has changed
      */
-    public synchronized void add(Collection<DataKey> keys, KeyLock given) throws IOException {
-        change(ring.with(keys), given.since() > lock.since() ? given : lock);
+    public synchronized void add(Collection<DataKey> keys, KeyLock newLock) throws IOException {
+        update(ring.with(keys), newLock.sinceIndex() > lock.sinceIndex() ? newLock : lock);
     }
 
     /**
@@ -77,24 +77,24 @@ public final class DataKeys {
      * @throws IOException if the keys cannot be stored, in which case nothing has changed
      */
     public synchronized void lockWith(KeyLock next) throws IOException {
-        if (next.since() > lock.since() && !ring.keys().isEmpty()) {
-            change(ring, next);
+        if (next.sinceIndex() > lock.sinceIndex() && !ring.keys().isEmpty()) {
+            update(ring, next);
         }
     }
 
-    private void change(KeyRing nextRing, KeyLock nextLock) throws IOException {
-        boolean more = !nextRing.equals(ring);
-        boolean otherLock = !nextLock.key().equals(lock.key());
-        if (!more && !otherLock) {
+    private void update(KeyRing nextRing, KeyLock nextLock) throws IOException {
+        boolean ringChanged = !nextRing.equals(ring);
+        boolean lockChanged = !nextLock.key().equals(lock.key());
+        if (!ringChanged && !lockChanged) {
             return;
         }
-        store.keep(nextRing, nextLock);
+        store.save(nextRing, nextLock);
         ring = nextRing;
         lock = nextLock;
-        if (more) {
+        if (ringChanged) {
             log.info("This manager has data key {}", nextRing.newestId());
         }
-        if (otherLock) {
+        if (lockChanged) {
             log.info("The data keys in the directory {}",
                     nextLock.key().isPresent() ? "are locked with a new key" : "are not locked any more");
         }

@@ -28,7 +28,7 @@ public final class KeyFile {
     private static final String PURPOSE = "mure key file";
 
     private final Path file;
-    private final Path besideIt;
+    private final Path kekFile;
     private final RandomGenerator random;
 
     /** The parsed file. */
@@ -42,7 +42,7 @@ public final class KeyFile {
      */
     public KeyFile(DataDirectory node, RandomGenerator random) {
         file = node.resolve("data-keys");
-        besideIt = node.resolve("data-keys.kek");
+        kekFile = node.resolve("data-keys.kek");
         this.random = random;
     }
 
@@ -52,7 +52,7 @@ public final class KeyFile {
     }
 
     /** True if the file can be decrypted only with the unlock key. */
-    public boolean locked() throws IOException {
+    public boolean isLocked() throws IOException {
         return Files.exists(file) && read().locked;
     }
 
@@ -71,20 +71,20 @@ public final class KeyFile {
      * @throws WrongUnlockKeyException if the file is locked with a different key
      * @throws IOException if the file cannot be read
      */
-    public DataKeys open(String clusterId, Optional<UnlockKey> given)
+    public DataKeys open(String clusterId, Optional<UnlockKey> unlockKey)
             throws IOException, LockedException, WrongUnlockKeyException {
         if (!Files.exists(file)) {
             return new DataKeys(KeyRing.empty(clusterId), KeyLock.NONE, this::write, random);
         }
         Content content = read();
         if (!content.clusterId.equals(clusterId)) {
-            throw damaged("it belongs to cluster " + content.clusterId);
+            throw corruptFile("it belongs to cluster " + content.clusterId);
         }
         if (!content.locked) {
-            return openedWithWhatIsBeside(content);
+            return openWithKek(content);
         }
-        return unlocked(content,
-                given.orElseThrow(() -> new LockedException("the data keys in " + file + " are locked")));
+        return openWithUnlockKey(content,
+                unlockKey.orElseThrow(() -> new LockedException("the data keys in " + file + " are locked")));
     }
 
     /**
@@ -101,31 +101,31 @@ public final class KeyFile {
         }
     }
 
-    private DataKeys openedWithWhatIsBeside(Content content) throws IOException {
+    private DataKeys openWithKek(Content content) throws IOException {
         try {
-            return opened(content, Optional.empty(), readBesideIt());
+            return load(content, Optional.empty(), readKek());
         } catch (IntegrityException e) {
-            throw damaged(besideIt.getFileName() + " does not open it");
+            throw corruptFile(kekFile.getFileName() + " does not open it");
         }
     }
 
-    private DataKeys unlocked(Content content, UnlockKey key) throws IOException, WrongUnlockKeyException {
+    private DataKeys openWithUnlockKey(Content content, UnlockKey key) throws IOException, WrongUnlockKeyException {
         try {
-            return opened(content, Optional.of(key), key.secret());
+            return load(content, Optional.of(key), key.secret());
         } catch (IntegrityException e) {
             throw new WrongUnlockKeyException();
         }
     }
 
-    private DataKeys opened(Content content, Optional<UnlockKey> lock, SecretKey key) throws IOException {
-        return new DataKeys(decrypted(content, key), new KeyLock(lock, content.since), this::write, random);
+    private DataKeys load(Content content, Optional<UnlockKey> lock, SecretKey key) throws IOException {
+        return new DataKeys(decrypt(content, key), new KeyLock(lock, content.since), this::write, random);
     }
 
     /** Moves the key files to another directory, to keep them with the log that they decrypt. */
     public void moveTo(Path directory) throws IOException {
-        for (Path part : new Path[]{file, besideIt}) {
-            if (Files.exists(part)) {
-                Files.move(part, directory.resolve(part.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+        for (Path source : new Path[]{file, kekFile}) {
+            if (Files.exists(source)) {
+                Files.move(source, directory.resolve(source.getFileName()), StandardCopyOption.ATOMIC_MOVE);
             }
         }
     }
@@ -136,14 +136,14 @@ public final class KeyFile {
      */
     private void write(KeyRing ring, KeyLock lock) throws IOException {
         boolean locked = lock.key().isPresent();
-        if (!locked && !Files.exists(besideIt)) {
-            DurableFile.replace(besideIt, base64(bytes(DataKey.BYTES)) + "\n");
+        if (!locked && !Files.exists(kekFile)) {
+            DurableFile.replace(kekFile, base64(randomBytes(DataKey.BYTES)) + "\n");
         }
-        SecretKey key = locked ? lock.key().get().secret() : readBesideIt();
-        byte[] salt = bytes(MessageKey.SALT_BYTES);
-        byte[] nonce = bytes(MessageKey.NONCE_BYTES);
+        SecretKey key = locked ? lock.key().get().secret() : readKek();
+        byte[] salt = randomBytes(MessageKey.SALT_BYTES);
+        byte[] nonce = randomBytes(MessageKey.NONCE_BYTES);
         byte[] sealed = MessageKey.derive(key, salt, PURPOSE)
-                .seal(nonce, associated(ring.clusterId(), locked), ring.message().toByteArray());
+                .seal(nonce, associatedData(ring.clusterId(), locked), ring.toProto().toByteArray());
         DurableFile.replace(file, """
                 cluster=%s
                 locked=%s
@@ -151,36 +151,36 @@ public final class KeyFile {
                 salt=%s
                 nonce=%s
                 keys=%s
-                """.formatted(ring.clusterId(), locked, lock.since(), base64(salt), base64(nonce), base64(sealed)));
-        if (locked && Files.deleteIfExists(besideIt)) {
+                """.formatted(ring.clusterId(), locked, lock.sinceIndex(), base64(salt), base64(nonce), base64(sealed)));
+        if (locked && Files.deleteIfExists(kekFile)) {
             DurableFile.syncDirectory(DurableFile.directoryOf(file));
         }
     }
 
-    private KeyRing decrypted(Content content, SecretKey key) throws IntegrityException, IOException {
+    private KeyRing decrypt(Content content, SecretKey key) throws IntegrityException, IOException {
         byte[] ring = MessageKey.derive(key, content.salt.toByteArray(), PURPOSE)
-                .open(content.nonce.toByteArray(), associated(content.clusterId, content.locked),
+                .open(content.nonce.toByteArray(), associatedData(content.clusterId, content.locked),
                         content.keys.toByteArray(), file.toString());
         try {
             return KeyRing.empty(content.clusterId).with(KeyRing.keys(DataKeyRing.parseFrom(ring)));
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-            throw damaged(String.valueOf(e.getMessage()));
+            throw corruptFile(String.valueOf(e.getMessage()));
         }
     }
 
-    private static byte[] associated(String clusterId, boolean locked) {
+    private static byte[] associatedData(String clusterId, boolean locked) {
         return (clusterId + ' ' + locked).getBytes(StandardCharsets.UTF_8);
     }
 
-    private SecretKey readBesideIt() throws IOException {
-        if (!Files.exists(besideIt)) {
-            throw new IOException(besideIt + " is missing: bring it back, or empty " + DurableFile.directoryOf(file)
+    private SecretKey readKek() throws IOException {
+        if (!Files.exists(kekFile)) {
+            throw new IOException(kekFile + " is missing: bring it back, or empty " + DurableFile.directoryOf(file)
                     + " and join as a new manager");
         }
         try {
-            return new SecretKeySpec(Base64.getDecoder().decode(Files.readString(besideIt).strip()), "HKDF");
+            return new SecretKeySpec(Base64.getDecoder().decode(Files.readString(kekFile).strip()), "HKDF");
         } catch (IllegalArgumentException e) {
-            throw new IOException(besideIt + " is damaged: bring it back, or empty " + DurableFile.directoryOf(file)
+            throw new IOException(kekFile + " is damaged: bring it back, or empty " + DurableFile.directoryOf(file)
                     + " and join as a new manager", e);
         }
     }
@@ -189,34 +189,34 @@ public final class KeyFile {
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(Files.readString(file)));
-            return new Content(value(properties, "cluster"), Boolean.parseBoolean(value(properties, "locked")),
-                    Long.parseLong(value(properties, "since")),
-                    decoded(properties, "salt"),
-                    decoded(properties, "nonce"),
-                    decoded(properties, "keys"));
+            return new Content(requiredProperty(properties, "cluster"), Boolean.parseBoolean(requiredProperty(properties, "locked")),
+                    Long.parseLong(requiredProperty(properties, "since")),
+                    base64Property(properties, "salt"),
+                    base64Property(properties, "nonce"),
+                    base64Property(properties, "keys"));
         } catch (IllegalArgumentException e) {
-            throw damaged(String.valueOf(e.getMessage()));
+            throw corruptFile(String.valueOf(e.getMessage()));
         }
     }
 
-    private ByteString decoded(Properties properties, String name) throws IOException {
-        return ByteString.copyFrom(Base64.getDecoder().decode(value(properties, name)));
+    private ByteString base64Property(Properties properties, String name) throws IOException {
+        return ByteString.copyFrom(Base64.getDecoder().decode(requiredProperty(properties, name)));
     }
 
-    private String value(Properties properties, String name) throws IOException {
+    private String requiredProperty(Properties properties, String name) throws IOException {
         String value = properties.getProperty(name);
         if (value == null || value.isBlank()) {
-            throw damaged("no " + name + " in it");
+            throw corruptFile("no " + name + " in it");
         }
         return value;
     }
 
-    private IOException damaged(String why) {
-        return new IOException(file + " is damaged (" + why + "): bring it back, or empty "
+    private IOException corruptFile(String reason) {
+        return new IOException(file + " is damaged (" + reason + "): bring it back, or empty "
                 + DurableFile.directoryOf(file) + " and join as a new manager");
     }
 
-    private byte[] bytes(int length) {
+    private byte[] randomBytes(int length) {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
         return bytes;

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param sinceIndex the state index at which this lock applied; an older state, such as that of a manager that has just
  *     started, does not override it
  */
-public record KeyLock(Optional<UnlockKey> key, long since) {
+public record KeyLock(Optional<UnlockKey> key, long sinceIndex) {
 
     /** No lock; any later state overrides it. */
     public static final KeyLock NONE = new KeyLock(Optional.empty(), 0);

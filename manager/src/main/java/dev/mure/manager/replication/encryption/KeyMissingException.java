@@ -12,8 +12,8 @@ public final class KeyMissingException extends IOException {
      *
      * @param description describes the encrypted data
      */
-    KeyMissingException(String what, int keyId, KeyRing ring) {
-        super(what + " is encrypted with data key " + keyId + ", and this manager has "
+    KeyMissingException(String description, int keyId, KeyRing ring) {
+        super(description + " is encrypted with data key " + keyId + ", and this manager has "
                 + (ring.keys().isEmpty() ? "none" : "only " + ring));
     }
 }

@@ -23,14 +23,14 @@ public record KeyRing(String clusterId, SortedMap<Integer, DataKey> keys) {
     /**
      * Number of newest keys to retain. After that many rotations, data encrypted with an older key is no longer read.
      */
-    public static final int KEPT = 32;
+    public static final int MAX_KEYS = 32;
 
     public KeyRing {
-        TreeMap<Integer, DataKey> kept = new TreeMap<>(keys);
-        while (kept.size() > KEPT) {
-            kept.pollFirstEntry();
+        TreeMap<Integer, DataKey> retained = new TreeMap<>(keys);
+        while (retained.size() > MAX_KEYS) {
+            retained.pollFirstEntry();
         }
-        keys = Collections.unmodifiableSortedMap(kept);
+        keys = Collections.unmodifiableSortedMap(retained);
     }
 
     public static KeyRing empty(String clusterId) {
@@ -38,8 +38,8 @@ public record KeyRing(String clusterId, SortedMap<Integer, DataKey> keys) {
     }
 
     /** Returns a ring with one newly generated key. */
-    public static KeyRing fresh(String clusterId, int id, RandomGenerator random) {
-        return empty(clusterId).with(List.of(DataKey.fresh(id, random)));
+    public static KeyRing generate(String clusterId, int id, RandomGenerator random) {
+        return empty(clusterId).with(List.of(DataKey.generate(id, random)));
     }
 
     /** Returns the key to encrypt with; empty if encryption is off. */
@@ -57,19 +57,19 @@ public record KeyRing(String clusterId, SortedMap<Integer, DataKey> keys) {
      *
      * @param description describes the encrypted data, for the error message
      */
-    DataKey find(int id, String what) throws KeyMissingException {
-        return Optional.ofNullable(keys.get(id)).orElseThrow(() -> new KeyMissingException(what, id, this));
+    DataKey find(int id, String description) throws KeyMissingException {
+        return Optional.ofNullable(keys.get(id)).orElseThrow(() -> new KeyMissingException(description, id, this));
     }
 
     /** Returns a ring that also has the given keys. */
-    public KeyRing with(Collection<DataKey> more) {
+    public KeyRing with(Collection<DataKey> added) {
         TreeMap<Integer, DataKey> all = new TreeMap<>(keys);
-        more.forEach(key -> all.put(key.id(), key));
+        added.forEach(key -> all.put(key.id(), key));
         return new KeyRing(clusterId, all);
     }
 
     /** Serializes the ring, for the key file and for joining managers. */
-    public DataKeyRing message() {
+    public DataKeyRing toProto() {
         DataKeyRing.Builder message = DataKeyRing.newBuilder();
         keys.values().forEach(key -> message.addKeysBuilder()
                 .setId(key.id())

@@ -19,16 +19,16 @@ public final class LogCipher {
     private static final int MESSAGES_PER_SALT = 1 << 24;
 
     /** A derived key, with the data key id and the salt that it was derived from. */
-    private record Derived(int keyId, ByteString salt, MessageKey key) {}
+    private record DerivedKey(int keyId, ByteString salt, MessageKey key) {}
 
     private final DataKeys keys;
     private final String purpose;
-    private final Object sealing = new Object();
-    private final Object opening = new Object();
-    private @Nullable Derived sealer;
-    private int sealed;
+    private final Object sealLock = new Object();
+    private final Object openLock = new Object();
+    private @Nullable DerivedKey sealingKey;
+    private int sealedCount;
     /** Cached, because the entries of one leader are consecutive. */
-    private @Nullable Derived opener;
+    private @Nullable DerivedKey openingKey;
 
     /** Creates the log cipher of one member. */
     public LogCipher(DataKeys keys) {
@@ -51,29 +51,29 @@ public final class LogCipher {
         if (ring.newest().isEmpty()) {
             return Envelope.newBuilder().setFormat(format).setPayload(UnsafeByteOperations.unsafeWrap(payload)).build();
         }
-        synchronized (sealing) {
-            Derived derived = sealer(ring.newest().get());
+        synchronized (sealLock) {
+            DerivedKey derived = sealingKeyFor(ring.newest().get());
             byte[] nonce = keys.randomBytes(MessageKey.NONCE_BYTES);
-            sealed++;
+            sealedCount++;
             return Envelope.newBuilder()
                     .setFormat(format)
                     .setKeyId(derived.keyId)
                     .setSalt(derived.salt)
                     .setNonce(UnsafeByteOperations.unsafeWrap(nonce))
                     .setPayload(UnsafeByteOperations.unsafeWrap(
-                            derived.key.seal(nonce, associated(ring, derived.keyId, format), payload)))
+                            derived.key.seal(nonce, associatedData(ring, derived.keyId, format), payload)))
                     .build();
         }
     }
 
-    private Derived sealer(DataKey newest) {
-        Derived present = sealer;
-        if (present == null || present.keyId != newest.id() || sealed == MESSAGES_PER_SALT) {
-            present = derive(newest, ByteString.copyFrom(keys.randomBytes(MessageKey.SALT_BYTES)));
-            sealer = present;
-            sealed = 0;
+    private DerivedKey sealingKeyFor(DataKey newest) {
+        DerivedKey current = sealingKey;
+        if (current == null || current.keyId != newest.id() || sealedCount == MESSAGES_PER_SALT) {
+            current = derive(newest, ByteString.copyFrom(keys.randomBytes(MessageKey.SALT_BYTES)));
+            sealingKey = current;
+            sealedCount = 0;
         }
-        return present;
+        return current;
     }
 
     /**
@@ -83,28 +83,28 @@ public final class LogCipher {
      * @throws KeyMissingException if the payload is encrypted with a key that is not in the ring
      * @throws IntegrityException if the payload fails authentication
      */
-    public ByteString open(Envelope envelope, String what) throws KeyMissingException, IntegrityException {
+    public ByteString open(Envelope envelope, String description) throws KeyMissingException, IntegrityException {
         if (envelope.getKeyId() == 0) {
             return envelope.getPayload();
         }
         KeyRing ring = keys.ring();
-        DataKey key = ring.find(envelope.getKeyId(), what);
-        synchronized (opening) {
-            Derived present = opener;
-            if (present == null || present.keyId != key.id() || !present.salt.equals(envelope.getSalt())) {
-                present = derive(key, envelope.getSalt());
-                opener = present;
+        DataKey key = ring.find(envelope.getKeyId(), description);
+        synchronized (openLock) {
+            DerivedKey current = openingKey;
+            if (current == null || current.keyId != key.id() || !current.salt.equals(envelope.getSalt())) {
+                current = derive(key, envelope.getSalt());
+                openingKey = current;
             }
-            return UnsafeByteOperations.unsafeWrap(present.key.open(envelope.getNonce().toByteArray(),
-                    associated(ring, key.id(), envelope.getFormat()), envelope.getPayload().toByteArray(), what));
+            return UnsafeByteOperations.unsafeWrap(current.key.open(envelope.getNonce().toByteArray(),
+                    associatedData(ring, key.id(), envelope.getFormat()), envelope.getPayload().toByteArray(), description));
         }
     }
 
-    private Derived derive(DataKey key, ByteString salt) {
-        return new Derived(key.id(), salt, MessageKey.derive(key.secret(), salt.toByteArray(), purpose));
+    private DerivedKey derive(DataKey key, ByteString salt) {
+        return new DerivedKey(key.id(), salt, MessageKey.derive(key.secret(), salt.toByteArray(), purpose));
     }
 
-    private static byte[] associated(KeyRing ring, int keyId, int format) {
+    private static byte[] associatedData(KeyRing ring, int keyId, int format) {
         return (ring.clusterId() + ' ' + keyId + ' ' + format).getBytes(StandardCharsets.UTF_8);
     }
 }

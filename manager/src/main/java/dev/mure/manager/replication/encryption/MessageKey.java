@@ -37,11 +37,11 @@ final class MessageKey {
      *
      * @param purpose the kind of message; a message sealed for one purpose cannot be opened for another
      */
-    static MessageKey derive(SecretKey from, byte[] salt, String purpose) {
+    static MessageKey derive(SecretKey parent, byte[] salt, String purpose) {
         try {
             SecretKey key = KDF.getInstance("HKDF-SHA256")
                     .deriveKey("AES", HKDFParameterSpec.ofExtract()
-                            .addIKM(from)
+                            .addIKM(parent)
                             .addSalt(salt)
                             .thenExpand(purpose.getBytes(StandardCharsets.UTF_8), KEY_BYTES));
             return new MessageKey(key, Cipher.getInstance(ALGORITHM));
@@ -57,11 +57,11 @@ final class MessageKey {
      * @param associatedData must be the same when the message is opened
      * @return the ciphertext, 16 bytes longer than the plaintext
      */
-    byte[] seal(byte[] nonce, byte[] associated, byte[] text) {
+    byte[] seal(byte[] nonce, byte[] associatedData, byte[] plaintext) {
         try {
             cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, nonce));
-            cipher.updateAAD(associated);
-            return cipher.doFinal(text);
+            cipher.updateAAD(associatedData);
+            return cipher.doFinal(plaintext);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("nothing can be encrypted", e);
         }
@@ -73,13 +73,13 @@ final class MessageKey {
      * @param description describes the data, for the error message
      * @throws IntegrityException if the message was not sealed with this key, nonce and associated data
      */
-    byte[] open(byte[] nonce, byte[] associated, byte[] sealed, String what) throws IntegrityException {
+    byte[] open(byte[] nonce, byte[] associatedData, byte[] ciphertext, String description) throws IntegrityException {
         try {
             cipher.init(Cipher.DECRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, Arrays.copyOf(nonce, NONCE_BYTES)));
-            cipher.updateAAD(associated);
-            return cipher.doFinal(sealed);
+            cipher.updateAAD(associatedData);
+            return cipher.doFinal(ciphertext);
         } catch (AEADBadTagException e) {
-            throw new IntegrityException(what + " is damaged or was altered: its authentication tag is wrong");
+            throw new IntegrityException(description + " is damaged or was altered: its authentication tag is wrong");
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("nothing can be decrypted", e);
         }

@@ -17,15 +17,15 @@ import java.util.List;
 public final class SnapshotCipher {
 
     private static final String PURPOSE = "mure snapshot";
-    private static final String WRAPPING = "mure data key";
+    private static final String WRAPPING_PURPOSE = "mure data key";
 
     private final MessageKey key;
-    private final byte[] associated;
-    private long records;
+    private final byte[] associatedData;
+    private long recordCount;
 
-    private SnapshotCipher(MessageKey key, byte[] associated) {
+    private SnapshotCipher(MessageKey key, byte[] associatedData) {
         this.key = key;
-        this.associated = associated;
+        this.associatedData = associatedData;
     }
 
     /**
@@ -34,28 +34,28 @@ public final class SnapshotCipher {
      *
      * @param confirmedKeyId every manager has the keys up to this id, so they are not included
      */
-    public static void prepare(SnapshotHeader.Builder header, DataKeys keys, int settled) {
+    public static void prepareHeader(SnapshotHeader.Builder header, DataKeys keys, int confirmedKeyId) {
         KeyRing ring = keys.ring();
         ring.newest().ifPresent(newest -> header.setKeyId(newest.id())
                 .setSalt(ByteString.copyFrom(keys.randomBytes(MessageKey.SALT_BYTES)))
-                .addAllWrappedKeys(wrapped(keys, ring, settled)));
+                .addAllWrappedKeys(wrapKeys(keys, ring, confirmedKeyId)));
     }
 
-    private static List<WrappedDataKey> wrapped(DataKeys keys, KeyRing ring, int settled) {
+    private static List<WrappedDataKey> wrapKeys(DataKeys keys, KeyRing ring, int confirmedKeyId) {
         List<WrappedDataKey> chain = new ArrayList<>();
-        for (DataKey key : ring.keys().tailMap(Math.max(1, settled + 1)).values()) {
-            var before = ring.keys().headMap(key.id());
-            if (!before.isEmpty()) {
-                DataKey under = before.lastEntry().getValue();
+        for (DataKey key : ring.keys().tailMap(Math.max(1, confirmedKeyId + 1)).values()) {
+            var olderKeys = ring.keys().headMap(key.id());
+            if (!olderKeys.isEmpty()) {
+                DataKey parent = olderKeys.lastEntry().getValue();
                 ByteString salt = ByteString.copyFrom(keys.randomBytes(MessageKey.SALT_BYTES));
                 ByteString nonce = ByteString.copyFrom(keys.randomBytes(MessageKey.NONCE_BYTES));
                 chain.add(WrappedDataKey.newBuilder()
                         .setId(key.id())
-                        .setUnderId(under.id())
+                        .setUnderId(parent.id())
                         .setSalt(salt)
                         .setNonce(nonce)
-                        .setWrapped(ByteString.copyFrom(wrapping(under, salt)
-                                .seal(nonce.toByteArray(), wrapAssociated(ring, key.id(), under.id()), key.encoded())))
+                        .setWrapped(ByteString.copyFrom(wrappingKey(parent, salt)
+                                .seal(nonce.toByteArray(), wrappingAssociatedData(ring, key.id(), parent.id()), key.encoded())))
                         .build());
             }
         }
@@ -67,20 +67,20 @@ public final class SnapshotCipher {
      *
      * @throws IntegrityException if a wrapped key fails authentication
      */
-    public static List<DataKey> handedOn(SnapshotHeader header, KeyRing ring) throws IntegrityException {
-        List<DataKey> found = new ArrayList<>();
+    public static List<DataKey> unwrapKeys(SnapshotHeader header, KeyRing ring) throws IntegrityException {
+        List<DataKey> unwrapped = new ArrayList<>();
         KeyRing known = ring;
         for (WrappedDataKey wrapped : header.getWrappedKeysList()) {
-            DataKey under = known.keys().get(wrapped.getUnderId());
-            if (under != null && !known.keys().containsKey(wrapped.getId())) {
-                byte[] key = wrapping(under, wrapped.getSalt()).open(wrapped.getNonce().toByteArray(),
-                        wrapAssociated(ring, wrapped.getId(), under.id()), wrapped.getWrapped().toByteArray(),
+            DataKey parent = known.keys().get(wrapped.getUnderId());
+            if (parent != null && !known.keys().containsKey(wrapped.getId())) {
+                byte[] key = wrappingKey(parent, wrapped.getSalt()).open(wrapped.getNonce().toByteArray(),
+                        wrappingAssociatedData(ring, wrapped.getId(), parent.id()), wrapped.getWrapped().toByteArray(),
                         "data key " + wrapped.getId() + " in the snapshot");
-                found.add(DataKey.of(wrapped.getId(), key));
-                known = ring.with(found);
+                unwrapped.add(DataKey.of(wrapped.getId(), key));
+                known = ring.with(unwrapped);
             }
         }
-        return found;
+        return unwrapped;
     }
 
     /**
@@ -89,16 +89,16 @@ public final class SnapshotCipher {
      * @param header must have a key id
      * @param headerBytes the header as stored in the file
      */
-    public static SnapshotCipher of(SnapshotHeader header, byte[] bytes, KeyRing ring) throws KeyMissingException {
+    public static SnapshotCipher of(SnapshotHeader header, byte[] headerBytes, KeyRing ring) throws KeyMissingException {
         DataKey key = ring.find(header.getKeyId(), "the snapshot");
-        byte[] place = (ring.clusterId() + ' ' + key.id() + ' ').getBytes(StandardCharsets.UTF_8);
+        byte[] prefix = (ring.clusterId() + ' ' + key.id() + ' ').getBytes(StandardCharsets.UTF_8);
         return new SnapshotCipher(MessageKey.derive(key.secret(), header.getSalt().toByteArray(), PURPOSE),
-                ByteBuffer.allocate(place.length + bytes.length).put(place).put(bytes).array());
+                ByteBuffer.allocate(prefix.length + headerBytes.length).put(prefix).put(headerBytes).array());
     }
 
     /** Encrypts the next record. */
     public ByteString seal(byte[] record) {
-        return UnsafeByteOperations.unsafeWrap(key.seal(nonce(), associated, record));
+        return UnsafeByteOperations.unsafeWrap(key.seal(nextNonce(), associatedData, record));
     }
 
     /**
@@ -107,20 +107,20 @@ public final class SnapshotCipher {
      * @throws IntegrityException if the data was not encrypted as the next record of this file
      */
     public ByteString open(ByteString sealed) throws IntegrityException {
-        long number = records;
+        long number = recordCount;
         return UnsafeByteOperations.unsafeWrap(
-                key.open(nonce(), associated, sealed.toByteArray(), "record " + number + " of the snapshot"));
+                key.open(nextNonce(), associatedData, sealed.toByteArray(), "record " + number + " of the snapshot"));
     }
 
-    private byte[] nonce() {
-        return ByteBuffer.allocate(MessageKey.NONCE_BYTES).putLong(Integer.BYTES, records++).array();
+    private byte[] nextNonce() {
+        return ByteBuffer.allocate(MessageKey.NONCE_BYTES).putLong(Integer.BYTES, recordCount++).array();
     }
 
-    private static MessageKey wrapping(DataKey under, ByteString salt) {
-        return MessageKey.derive(under.secret(), salt.toByteArray(), WRAPPING);
+    private static MessageKey wrappingKey(DataKey parent, ByteString salt) {
+        return MessageKey.derive(parent.secret(), salt.toByteArray(), WRAPPING_PURPOSE);
     }
 
-    private static byte[] wrapAssociated(KeyRing ring, int id, int under) {
-        return (ring.clusterId() + ' ' + id + ' ' + under).getBytes(StandardCharsets.UTF_8);
+    private static byte[] wrappingAssociatedData(KeyRing ring, int id, int parent) {
+        return (ring.clusterId() + ' ' + id + ' ' + parent).getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -17,7 +17,7 @@ import javax.crypto.spec.SecretKeySpec;
 public record UnlockKey(SecretKey secret) {
 
     private static final String PREFIX = "MUREKEY-1-";
-    private static final Pattern FORM = Pattern.compile(PREFIX + "([A-Za-z0-9+/]{43})");
+    private static final Pattern PATTERN = Pattern.compile(PREFIX + "([A-Za-z0-9+/]{43})");
 
     /** Creates a key from 32 bytes. */
     public static UnlockKey of(byte[] bytes) {
@@ -28,14 +28,14 @@ public record UnlockKey(SecretKey secret) {
     }
 
     /** Returns the key stored in the state; empty if autolock is off. */
-    public static Optional<UnlockKey> in(ClusterEncryption encryption) {
+    public static Optional<UnlockKey> from(ClusterEncryption encryption) {
         return encryption.getUnlockKey().isEmpty()
                 ? Optional.empty()
                 : Optional.of(of(encryption.getUnlockKey().toByteArray()));
     }
 
     /** Generates a key, which is unpredictable if {@code random} is cryptographically secure. */
-    public static UnlockKey fresh(RandomGenerator random) {
+    public static UnlockKey generate(RandomGenerator random) {
         byte[] bytes = new byte[DataKey.BYTES];
         random.nextBytes(bytes);
         return of(bytes);
@@ -47,7 +47,7 @@ public record UnlockKey(SecretKey secret) {
      * @throws IllegalArgumentException if the string is malformed; the message does not include it
      */
     public static UnlockKey parse(String text) {
-        var matcher = FORM.matcher(text.strip());
+        var matcher = PATTERN.matcher(text.strip());
         if (!matcher.matches()) {
             throw new IllegalArgumentException("not an unlock key (expected: " + PREFIX + "… with 43 characters):"
                     + " 'mure swarm unlock-key' prints it on a manager that is not locked");
@@ -61,7 +61,7 @@ public record UnlockKey(SecretKey secret) {
     }
 
     /** Returns the key in the form that is given to users. */
-    public String text() {
+    public String format() {
         return PREFIX + Base64.getEncoder().withoutPadding().encodeToString(encoded());
     }
 

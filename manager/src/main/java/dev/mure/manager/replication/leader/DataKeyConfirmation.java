@@ -20,16 +20,16 @@ import org.slf4j.LoggerFactory;
 public final class DataKeyConfirmation extends LeaderTask {
 
     /** Time for which a manager that received its keys just before a rotation may still be waiting for admission. */
-    static final Duration LATECOMERS = Duration.ofMinutes(2);
+    static final Duration JOIN_GRACE = Duration.ofMinutes(2);
 
     private static final Logger log = LoggerFactory.getLogger(DataKeyConfirmation.class);
 
     private final Decisions decisions;
     private final Supplier<ClusterState> state;
     private final LongSupplier logIndex;
-    private final LongPredicate allHave;
-    private int awaited;
-    private long position;
+    private final LongPredicate committedByAll;
+    private int awaitedKeyId;
+    private long awaitedLogIndex;
 
     /**
      * Creates the task; {@link #start} starts it.
@@ -40,37 +40,37 @@ public final class DataKeyConfirmation extends LeaderTask {
      * @param period the poll interval
      */
     public DataKeyConfirmation(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier logIndex,
-            LongPredicate allHave, Duration period) {
+            LongPredicate committedByAll, Duration period) {
         super("data-key-settlement-" + term, period);
         this.decisions = decisions;
         this.state = state;
         this.logIndex = logIndex;
-        this.allHave = allHave;
+        this.committedByAll = committedByAll;
     }
 
     @Override
-    protected void look() throws InterruptedException {
-        int newest = unsettled(state.get());
-        if (newest == 0) {
+    protected void poll() throws InterruptedException {
+        int newestKeyId = unconfirmedKeyId(state.get());
+        if (newestKeyId == 0) {
             return;
         }
-        if (newest != awaited) {
-            awaited = newest;
-            position = logIndex.getAsLong();
+        if (newestKeyId != awaitedKeyId) {
+            awaitedKeyId = newestKeyId;
+            awaitedLogIndex = logIndex.getAsLong();
         }
-        if (allHave.test(position)) {
+        if (committedByAll.test(awaitedLogIndex)) {
             try {
-                if (decisions.commit(settle(newest), period())) {
-                    log.info("Every manager has data key {}", newest);
+                if (decisions.commit(confirm(newestKeyId), period())) {
+                    log.info("Every manager has data key {}", newestKeyId);
                 }
             } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-                log.debug("Data key {} is not settled yet, trying again: {}", newest, e.getMessage());
+                log.debug("Data key {} is not settled yet, trying again: {}", newestKeyId, e.getMessage());
             }
         }
     }
 
     /** Returns the id of the newest key if it is not confirmed yet, otherwise 0. */
-    private static int unsettled(ClusterState state) {
+    private static int unconfirmedKeyId(ClusterState state) {
         return state.cluster()
                 .map(Cluster::getEncryption)
                 .filter(encryption -> encryption.getDataKeyId() != encryption.getSettledDataKeyId())
@@ -82,18 +82,18 @@ public final class DataKeyConfirmation extends LeaderTask {
      * Returns a decision that confirms a key if it has been the newest for at least {@link #JOIN_GRACE}. The response
      * is true if the decision confirmed the key.
      */
-    static Decision<Boolean> settle(int key) {
+    static Decision<Boolean> confirm(int keyId) {
         return (pending, now) -> pending.cluster()
-                .filter(cluster -> due(cluster.getEncryption(), key, now))
+                .filter(cluster -> isDue(cluster.getEncryption(), keyId, now))
                 .map(cluster -> new DecisionResult<>(List.of(Mutation.newBuilder()
                         .setPutCluster(cluster.toBuilder()
-                                .setEncryption(cluster.getEncryption().toBuilder().setSettledDataKeyId(key)))
+                                .setEncryption(cluster.getEncryption().toBuilder().setSettledDataKeyId(keyId)))
                         .build()), Optional.empty(), true))
                 .orElseGet(() -> DecisionResult.unchanged(false));
     }
 
-    private static boolean due(ClusterEncryption encryption, int key, long now) {
-        return encryption.getDataKeyId() == key && encryption.getSettledDataKeyId() != key
-                && now - encryption.getDataKeySinceClockMillis() >= LATECOMERS.toMillis();
+    private static boolean isDue(ClusterEncryption encryption, int keyId, long now) {
+        return encryption.getDataKeyId() == keyId && encryption.getSettledDataKeyId() != keyId
+                && now - encryption.getDataKeySinceClockMillis() >= JOIN_GRACE.toMillis();
     }
 }

@@ -16,16 +16,16 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class DecisionQueue implements AutoCloseable {
 
-    private static final int PLACES = 1_024;
+    private static final int CAPACITY = 1_024;
     /** Deadlines are polled, because a timer per decision would wake a thread twice for each decision. */
-    private static final Duration LOOK_AT_DEADLINES = Duration.ofMillis(100);
+    private static final Duration DEADLINE_POLL_INTERVAL = Duration.ofMillis(100);
 
-    private final BlockingQueue<PendingDecision<?>> waiting = new ArrayBlockingQueue<>(PLACES);
+    private final BlockingQueue<PendingDecision<?>> queue = new ArrayBlockingQueue<>(CAPACITY);
     /** All decisions whose callers are waiting, whether still queued or not. */
-    private final Set<PendingDecision<?>> open = ConcurrentHashMap.newKeySet();
-    private final Thread deadlines;
+    private final Set<PendingDecision<?>> outstanding = ConcurrentHashMap.newKeySet();
+    private final Thread deadlineThread;
     /** True while the deadline thread is parked, or about to park, until a decision arrives. */
-    private volatile boolean resting;
+    private volatile boolean idle;
     private volatile boolean closed;
 
     /**
@@ -34,60 +34,60 @@ final class DecisionQueue implements AutoCloseable {
      * @param name the name of the deadline thread
      */
     DecisionQueue(String name) {
-        deadlines = Thread.ofVirtual().name(name).unstarted(this::watchDeadlines);
+        deadlineThread = Thread.ofVirtual().name(name).unstarted(this::watchDeadlines);
     }
 
     void start() {
-        deadlines.start();
+        deadlineThread.start();
     }
 
     /** See {@link Decisions#commit}. */
     <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        PendingDecision<R> ticket = new PendingDecision<>(decision, timeout, System.nanoTime());
-        open.add(ticket);
-        if (resting) {
-            LockSupport.unpark(deadlines);
+        PendingDecision<R> request = new PendingDecision<>(decision, timeout, System.nanoTime());
+        outstanding.add(request);
+        if (idle) {
+            LockSupport.unpark(deadlineThread);
         }
         try {
-            if (!waiting.offer(ticket, timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new NotLeadingException("the leader has " + PLACES + " requests waiting: try again");
+            if (!queue.offer(request, timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                throw new NotLeadingException("the leader has " + CAPACITY + " requests waiting: try again");
             }
             if (closed) {
                 abandonAll();
             }
-            return ticket.await();
+            return request.await();
         } finally {
-            open.remove(ticket);
+            outstanding.remove(request);
         }
     }
 
     /** Returns the next decision, if one arrives within the timeout. */
-    Optional<PendingDecision<?>> next(long millis) throws InterruptedException {
-        return Optional.ofNullable(waiting.poll(millis, TimeUnit.MILLISECONDS));
+    Optional<PendingDecision<?>> poll(long timeoutMillis) throws InterruptedException {
+        return Optional.ofNullable(queue.poll(timeoutMillis, TimeUnit.MILLISECONDS));
     }
 
     /** Moves at most {@code max} queued decisions to {@code target}. */
-    void drainTo(Collection<? super PendingDecision<?>> tickets, int most) {
-        waiting.drainTo(tickets, most);
+    void drainTo(Collection<? super PendingDecision<?>> target, int max) {
+        queue.drainTo(target, max);
     }
 
     /** Returns the number of decisions that wait for the leader thread. */
     int size() {
-        return waiting.size();
+        return queue.size();
     }
 
     private void watchDeadlines() {
         try {
             while (!closed) {
-                resting = true;
-                if (open.isEmpty()) {
+                idle = true;
+                if (outstanding.isEmpty()) {
                     LockSupport.park(this);
                 }
-                resting = false;
-                Thread.sleep(LOOK_AT_DEADLINES);
+                idle = false;
+                Thread.sleep(DEADLINE_POLL_INTERVAL);
                 long now = System.nanoTime();
-                open.forEach(ticket -> ticket.expire(now));
+                outstanding.forEach(request -> request.expire(now));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -101,13 +101,13 @@ final class DecisionQueue implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        deadlines.interrupt();
+        deadlineThread.interrupt();
         abandonAll();
     }
 
     /** Clearing the queue also unblocks callers that wait for space, so that they get the same error. */
     private void abandonAll() {
-        open.forEach(ticket -> ticket.abandon("this manager stopped leading"));
-        waiting.clear();
+        outstanding.forEach(request -> request.abandon("this manager stopped leading"));
+        queue.clear();
     }
 }

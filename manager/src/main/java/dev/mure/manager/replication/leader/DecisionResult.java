@@ -16,17 +16,17 @@ import java.util.Optional;
  * @param author the requesting user, for the resulting events; empty if no user made the request
  * @param <R> the response type
  */
-public record DecisionResult<R>(List<Mutation> mutations, Optional<RequestRecord> request, R answer, String author) {
+public record DecisionResult<R>(List<Mutation> mutations, Optional<RequestRecord> request, R response, String author) {
     public DecisionResult {
         mutations = List.copyOf(mutations);
     }
 
-    public DecisionResult(List<Mutation> mutations, Optional<RequestRecord> request, R answer) {
-        this(mutations, request, answer, "");
+    public DecisionResult(List<Mutation> mutations, Optional<RequestRecord> request, R response) {
+        this(mutations, request, response, "");
     }
 
     /** Returns a result without mutations. */
-    public static <R> DecisionResult<R> unchanged(R answer) {
-        return new DecisionResult<>(List.of(), Optional.empty(), answer);
+    public static <R> DecisionResult<R> unchanged(R response) {
+        return new DecisionResult<>(List.of(), Optional.empty(), response);
     }
 }

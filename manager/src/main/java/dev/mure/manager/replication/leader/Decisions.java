@@ -8,7 +8,7 @@ public interface Decisions {
     /**
      * True if this manager is the leader and currently accepts decisions. Only a hint: the result may already be stale.
      */
-    boolean leading();
+    boolean isLeader();
 
     /**
      * Evaluates the decision against the pending state and waits for the commit.

@@ -18,58 +18,58 @@ import java.util.Optional;
 public final class FeatureLevelGate implements Decisions {
 
     private final Decisions decisions;
-    private final ManagerLevel.Survey managers;
+    private final ManagerLevel.Query levelQuery;
 
-    public FeatureLevelGate(Decisions decisions, ManagerLevel.Survey managers) {
+    public FeatureLevelGate(Decisions decisions, ManagerLevel.Query levelQuery) {
         this.decisions = decisions;
-        this.managers = managers;
+        this.levelQuery = levelQuery;
     }
 
     /** The outcome of one attempt to commit a decision. */
-    private sealed interface Try<R> {
+    private sealed interface Attempt<R> {
 
-        record Committed<R>(R answer) implements Try<R> {}
+        record Committed<R>(R response) implements Attempt<R> {}
 
         /** Nothing changed, because the cluster's feature level is too low for the decision. */
-        record TooNew<R>(NewFields fields) implements Try<R> {}
+        record TooNew<R>(NewFields fields) implements Attempt<R> {}
     }
 
     @Override
-    public boolean leading() {
-        return decisions.leading();
+    public boolean isLeader() {
+        return decisions.isLeader();
     }
 
     @Override
     public <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Deadline end = Deadline.in(timeout);
-        int known = FeatureLevel.FIRST;
-        int ceiling = FeatureLevel.OWN;
-        Optional<RejectedException> refusal = Optional.empty();
+        Deadline deadline = Deadline.after(timeout);
+        int supportedLevel = FeatureLevel.FIRST;
+        int ceiling = FeatureLevel.CURRENT;
+        Optional<RejectedException> rejection = Optional.empty();
         while (true) {
-            Duration left = end.left();
-            switch (decisions.commit(upTo(known, ceiling, decision), left)) {
-                case Try.Committed<R>(R answer) -> {
-                    return answer;
+            Duration remaining = deadline.remaining();
+            switch (decisions.commit(gated(supportedLevel, ceiling, decision), remaining)) {
+                case Attempt.Committed<R>(R response) -> {
+                    return response;
                 }
-                case Try.TooNew<R>(NewFields fields) -> {
-                    if (refusal.isPresent() && fields.level() > ceiling) {
-                        throw refusal.get();
+                case Attempt.TooNew<R>(NewFields fields) -> {
+                    if (rejection.isPresent() && fields.level() > ceiling) {
+                        throw rejection.get();
                     }
-                    refusal = unlessKnownByAll(fields);
-                    if (refusal.isPresent()) {
+                    rejection = checkManagerSupport(fields);
+                    if (rejection.isPresent()) {
                         ceiling = fields.level() - 1;
                     } else {
-                        known = fields.level();
+                        supportedLevel = fields.level();
                     }
                 }
             }
         }
     }
 
-    private Optional<RejectedException> unlessKnownByAll(NewFields fields) {
-        return ManagerLevel.obstacle(fields.level(), managers.ask())
-                .map(obstacle -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fields.summary() + ": " + obstacle));
+    private Optional<RejectedException> checkManagerSupport(NewFields fields) {
+        return ManagerLevel.blockingReason(fields.level(), levelQuery.queryAll())
+                .map(reason -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fields.summary() + ": " + reason));
     }
 
     /**
@@ -78,18 +78,18 @@ public final class FeatureLevelGate implements Decisions {
      *
      * @param supportedLevel the level that all managers are known to support; the cluster's level may rise up to it
      */
-    private static <R> Decision<Try<R>> upTo(int known, int ceiling, Decision<R> decision) {
+    private static <R> Decision<Attempt<R>> gated(int supportedLevel, int ceiling, Decision<R> decision) {
         return (pending, now) -> {
-            DecisionResult<R> decided = decision.decide(pending.withLevelCeiling(ceiling), now);
-            NewFields fields = NewFields.in(Transaction.newBuilder().addAllMutations(decided.mutations()).build());
-            if (fields.level() > Math.max(known, pending.featureLevel())) {
-                return DecisionResult.unchanged(new Try.TooNew<>(fields));
+            DecisionResult<R> result = decision.decide(pending.withLevelCeiling(ceiling), now);
+            NewFields fields = NewFields.of(Transaction.newBuilder().addAllMutations(result.mutations()).build());
+            if (fields.level() > Math.max(supportedLevel, pending.featureLevel())) {
+                return DecisionResult.unchanged(new Attempt.TooNew<>(fields));
             }
-            List<Mutation> mutations = new ArrayList<>(decided.mutations());
+            List<Mutation> mutations = new ArrayList<>(result.mutations());
             if (fields.level() > pending.featureLevel()) {
                 mutations.add(Mutation.newBuilder().setRaiseFeatureLevel(fields.level()).build());
             }
-            return new DecisionResult<>(mutations, decided.request(), new Try.Committed<>(decided.answer()), decided.author());
+            return new DecisionResult<>(mutations, result.request(), new Attempt.Committed<>(result.response()), result.author());
         };
     }
 }

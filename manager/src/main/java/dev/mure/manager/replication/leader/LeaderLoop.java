@@ -44,7 +44,7 @@ public final class LeaderLoop implements AutoCloseable {
      * An entry costs the cluster about the same whatever its size, so decisions that arrive while this many are in
      * flight are batched into the next entry.
      */
-    private static final int MAX_ENTRIES_ON_THEIR_WAY = 2;
+    private static final int MAX_ENTRIES_IN_FLIGHT = 2;
     private static final int MAX_ENTRY_BYTES = 1 << 20;
     /**
      * Large enough for an update of a large config, which includes the content and new revisions of all services that
@@ -53,19 +53,19 @@ public final class LeaderLoop implements AutoCloseable {
     private static final int MAX_REQUEST_BYTES = 2 << 20;
     private static final int MAX_TASKS_PER_ROUND = 500;
     private static final int MAX_MUTATIONS_PER_TRANSACTION = 1_000;
-    private static final long LONGEST_WAIT_MILLIS = 1_000;
+    private static final long MAX_WAIT_MILLIS = 1_000;
     /** Poll interval until the term's first entry is committed, which takes about ten times as long. */
-    private static final long BEGINNING_MILLIS = 2;
+    private static final long STARTUP_POLL_MILLIS = 2;
 
     private final long term;
     private final BatchLog batchLog;
     private final LongSupplier stateClock;
     private final Supplier<Timestamp> wallClock;
     private final PlanningRound planning;
-    private final Runnable giveUpTerm;
-    private final DecisionQueue queue;
-    private final Semaphore room = new Semaphore(MAX_ENTRIES_ON_THEIR_WAY);
-    private final WorkQueue agenda = new WorkQueue();
+    private final Runnable stepDown;
+    private final DecisionQueue decisionQueue;
+    private final Semaphore inFlightPermits = new Semaphore(MAX_ENTRIES_IN_FLIGHT);
+    private final WorkQueue workQueue = new WorkQueue();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -80,22 +80,22 @@ public final class LeaderLoop implements AutoCloseable {
      * @param wallClock wall time, for display only
      * @param stepDown requests a new leader election from Raft; called at most once, must not block
      */
-    public LeaderLoop(long term, BatchLog batchLog, ClusterState start, LongSupplier stateClock,
-            Supplier<Timestamp> wallClock, PlanningRound planning, Runnable giveUpTerm) {
+    public LeaderLoop(long term, BatchLog batchLog, ClusterState initialState, LongSupplier stateClock,
+            Supplier<Timestamp> wallClock, PlanningRound planning, Runnable stepDown) {
         this.term = term;
         this.batchLog = batchLog;
-        this.pending = start;
+        this.pending = initialState;
         this.stateClock = stateClock;
         this.wallClock = wallClock;
         this.planning = planning;
-        this.giveUpTerm = giveUpTerm;
+        this.stepDown = stepDown;
         // A virtual thread would be scheduled behind all the request handlers, which in turn wait for this thread.
         this.thread = Thread.ofPlatform().name("leader-" + term).daemon().unstarted(this::run);
-        this.queue = new DecisionQueue("leader-" + term + "-deadlines");
+        this.decisionQueue = new DecisionQueue("leader-" + term + "-deadlines");
     }
 
     public void start() {
-        queue.start();
+        decisionQueue.start();
         thread.start();
     }
 
@@ -107,33 +107,33 @@ public final class LeaderLoop implements AutoCloseable {
     public void close() {
         closed = true;
         thread.interrupt();
-        queue.close();
+        decisionQueue.close();
     }
 
     /** Returns the number of queued decisions. */
-    int waiting() {
-        return queue.size();
+    int queueSize() {
+        return decisionQueue.size();
     }
 
     /** See {@link Decisions#commit}. */
     <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        return queue.commit(decision, timeout);
+        return decisionQueue.commit(decision, timeout);
     }
 
     private void run() {
         try {
-            submit(begin());
+            submit(firstEntry());
             serveClientsUntil(lastCommit);
-            agenda.add(Changes.everything(pending));
+            workQueue.add(Changes.everything(pending));
             while (!closed) {
-                round(LONGEST_WAIT_MILLIS);
+                runRound(MAX_WAIT_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             log.error("Term {} is given up: the leader's loop failed", term, e);
-            giveUpTerm.run();
+            stepDown.run();
         } finally {
             close();
         }
@@ -142,10 +142,10 @@ public final class LeaderLoop implements AutoCloseable {
     /**
      * Builds the entry that records that there is a leader again. It must precede any decision based on elapsed time.
      */
-    private PendingEntry begin() {
+    private PendingEntry firstEntry() {
         PendingEntry first = new PendingEntry(term);
         if (pending.cluster().isPresent()) {
-            appendQuietly(stamped(now()).addMutations(
+            appendWithoutPlanning(newTransaction(now()).addMutations(
                     Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance())).build(), first);
         }
         return first;
@@ -155,69 +155,69 @@ public final class LeaderLoop implements AutoCloseable {
      * Serves only clients until the first commit, because they have been waiting for a leader. Re-evaluating every
      * object with cold planner code would take CPU time from the first commits.
      */
-    private void serveClientsUntil(CompletableFuture<?> begun) throws InterruptedException {
-        while (!closed && !begun.isDone()) {
-            round(BEGINNING_MILLIS);
+    private void serveClientsUntil(CompletableFuture<?> firstCommit) throws InterruptedException {
+        while (!closed && !firstCommit.isDone()) {
+            runRound(STARTUP_POLL_MILLIS);
         }
     }
 
-    private void round(long longestWaitMillis) throws InterruptedException {
-        List<PendingDecision<?>> tickets = awaitWork(longestWaitMillis);
+    private void runRound(long maxWaitMillis) throws InterruptedException {
+        List<PendingDecision<?>> requests = awaitWork(maxWaitMillis);
         PendingEntry entry = new PendingEntry(term);
-        for (PendingDecision<?> ticket : tickets) {
-            entry = decide(ticket, entry);
+        for (PendingDecision<?> request : requests) {
+            entry = decide(request, entry);
         }
         submit(plan(entry));
     }
 
     /** Blocks until there is something to decide or to plan, and returns the dequeued decisions. */
-    private List<PendingDecision<?>> awaitWork(long longestWaitMillis) throws InterruptedException {
-        List<PendingDecision<?>> tickets = new ArrayList<>();
-        if (!agenda.hasUnseen()) {
-            queue.next(millisToNextAppointment(longestWaitMillis)).ifPresent(tickets::add);
+    private List<PendingDecision<?>> awaitWork(long maxWaitMillis) throws InterruptedException {
+        List<PendingDecision<?>> requests = new ArrayList<>();
+        if (!workQueue.hasWork()) {
+            decisionQueue.poll(millisToNextTimer(maxWaitMillis)).ifPresent(requests::add);
         }
-        awaitRoom();
-        queue.drainTo(tickets, MAX_DECISIONS_PER_ENTRY - tickets.size());
-        return tickets;
+        awaitCapacity();
+        decisionQueue.drainTo(requests, MAX_DECISIONS_PER_ENTRY - requests.size());
+        return requests;
     }
 
     /**
      * Waits until another entry may be in flight; decisions that arrive meanwhile join the batch. The wait is bounded,
      * because every outcome arrives within the commit timeout.
      */
-    private void awaitRoom() throws InterruptedException {
-        room.acquire();
-        room.release();
+    private void awaitCapacity() throws InterruptedException {
+        inFlightPermits.acquire();
+        inFlightPermits.release();
     }
 
-    private long millisToNextAppointment(long most) {
-        OptionalLong next = agenda.nextAppointmentMillis();
-        return next.isEmpty() ? most : Math.clamp(next.getAsLong() - now(), 0, most);
+    private long millisToNextTimer(long maxMillis) {
+        OptionalLong next = workQueue.nextTimerMillis();
+        return next.isEmpty() ? maxMillis : Math.clamp(next.getAsLong() - now(), 0, maxMillis);
     }
 
-    private <R> PendingEntry decide(PendingDecision<R> ticket, PendingEntry entry) throws InterruptedException {
-        if (!ticket.takeUp()) {
+    private <R> PendingEntry decide(PendingDecision<R> request, PendingEntry entry) throws InterruptedException {
+        if (!request.claim()) {
             return entry;
         }
         long now = now();
         try {
-            DecisionResult<R> decided = decided(ticket, now);
-            if (decided.mutations().isEmpty()) {
-                afterEverythingBefore(entry, () -> ticket.answer(decided.answer()));
+            DecisionResult<R> result = decideSafely(request, now);
+            if (result.mutations().isEmpty()) {
+                afterPriorCommits(entry, () -> request.complete(result.response()));
                 return entry;
             }
-            Transaction transaction = transaction(decided, now);
+            Transaction transaction = buildTransaction(result, now);
             if (transaction.getSerializedSize() > MAX_REQUEST_BYTES) {
                 throw new RejectedException(RejectedException.Kind.INVALID,
                         "the request makes a change of " + transaction.getSerializedSize()
                                 + " bytes, at most " + MAX_REQUEST_BYTES + " are possible: make it smaller");
             }
-            PendingEntry roomy = withRoomFor(transaction, entry);
-            append(transaction, decided.author(), roomy);
-            roomy.afterCommit(() -> ticket.answer(decided.answer()));
-            return roomy;
-        } catch (RejectedException refusal) {
-            afterEverythingBefore(entry, () -> ticket.refuse(refusal));
+            PendingEntry target = flushIfFull(transaction, entry);
+            append(transaction, result.author(), target);
+            target.afterCommit(() -> request.complete(result.response()));
+            return target;
+        } catch (RejectedException rejection) {
+            afterPriorCommits(entry, () -> request.reject(rejection));
             return entry;
         }
     }
@@ -226,47 +226,47 @@ public final class LeaderLoop implements AutoCloseable {
      * A decision has no side effects, so one that throws affects only its caller. Stepping down instead would let a
      * retrying client take down one leader after another.
      */
-    private <R> DecisionResult<R> decided(PendingDecision<R> ticket, long now) throws RejectedException {
+    private <R> DecisionResult<R> decideSafely(PendingDecision<R> request, long now) throws RejectedException {
         try {
-            return ticket.decide(pending, now);
+            return request.decide(pending, now);
         } catch (RuntimeException | StackOverflowError e) {
             log.error("A request can't be decided", e);
-            throw new RejectedException(RejectedException.Kind.MISTAKE,
+            throw new RejectedException(RejectedException.Kind.INTERNAL,
                     "this is a mistake in Mure, please report it with the leader's log: " + e);
         }
     }
 
     /** A response without mutations still depends on earlier decisions, so it waits for their commits. */
-    private void afterEverythingBefore(PendingEntry entry, Runnable answer) {
+    private void afterPriorCommits(PendingEntry entry, Runnable callback) {
         if (entry.isEmpty()) {
-            var _ = lastCommit.thenRun(answer);
+            var _ = lastCommit.thenRun(callback);
         } else {
-            entry.afterCommit(answer);
+            entry.afterCommit(callback);
         }
     }
 
     /** Runs the planners on the changes and appends their mutations, which are committed together with the changes. */
     private PendingEntry plan(PendingEntry entry) throws InterruptedException {
         long now = now();
-        Changes changes = agenda.take(now, pending, MAX_TASKS_PER_ROUND);
+        Changes changes = workQueue.take(now, pending, MAX_TASKS_PER_ROUND);
         if (changes.isEmpty()) {
             return entry;
         }
         Plan plan = planning.run(pending, changes, now);
-        agenda.add(plan.wakeups());
+        workQueue.add(plan.wakeups());
         PendingEntry current = entry;
         List<Mutation> mutations = plan.mutations();
         for (int from = 0; from < mutations.size(); from += MAX_MUTATIONS_PER_TRANSACTION) {
             int to = Math.min(mutations.size(), from + MAX_MUTATIONS_PER_TRANSACTION);
-            Transaction transaction = stamped(now).addAllMutations(mutations.subList(from, to)).build();
-            current = withRoomFor(transaction, current);
-            appendQuietly(transaction, current);
+            Transaction transaction = newTransaction(now).addAllMutations(mutations.subList(from, to)).build();
+            current = flushIfFull(transaction, current);
+            appendWithoutPlanning(transaction, current);
         }
         return current;
     }
 
-    private PendingEntry withRoomFor(Transaction transaction, PendingEntry entry) throws InterruptedException {
-        if (entry.isEmpty() || entry.hasRoomFor(transaction, MAX_DECISIONS_PER_ENTRY, MAX_ENTRY_BYTES)) {
+    private PendingEntry flushIfFull(Transaction transaction, PendingEntry entry) throws InterruptedException {
+        if (entry.isEmpty() || entry.canFit(transaction, MAX_DECISIONS_PER_ENTRY, MAX_ENTRY_BYTES)) {
             return entry;
         }
         submit(entry);
@@ -276,25 +276,25 @@ public final class LeaderLoop implements AutoCloseable {
     private void append(Transaction transaction, String author, PendingEntry entry) {
         ClusterState before = pending;
         ApplyResult applied = apply(transaction, author, entry);
-        agenda.add(Changes.between(before, applied.delta(), applied.state()));
+        workQueue.add(Changes.between(before, applied.delta(), applied.state()));
     }
 
     /**
      * Adds nothing to the work queue: the planners have already seen the changes of their own plan, or are about to
      * re-evaluate everything.
      */
-    private void appendQuietly(Transaction transaction, PendingEntry entry) {
+    private void appendWithoutPlanning(Transaction transaction, PendingEntry entry) {
         var _ = apply(transaction, "", entry);
     }
 
     private ApplyResult apply(Transaction transaction, String author, PendingEntry entry) {
-        TransactionWithEvents whole = TransactionWithEvents.of(pending, transaction, author);
-        ApplyResult applied = whole.applied();
+        TransactionWithEvents withEvents = TransactionWithEvents.of(pending, transaction, author);
+        ApplyResult applied = withEvents.applied();
         if (applied.results().getFirst() instanceof TransactionResult.Rejected rejected) {
             throw new IllegalStateException("a decision does not fit the state it was made on: " + rejected.reason());
         }
         pending = applied.state();
-        entry.add(whole.transaction(), pending.featureLevel());
+        entry.add(withEvents.transaction(), pending.featureLevel());
         return applied;
     }
 
@@ -302,22 +302,22 @@ public final class LeaderLoop implements AutoCloseable {
         if (entry.isEmpty()) {
             return;
         }
-        room.acquire();
+        inFlightPermits.acquire();
         lastCommit = batchLog.submit(entry.batch())
-                .whenComplete((_, _) -> room.release())
-                .thenAccept(outcome -> settle(entry, outcome));
+                .whenComplete((_, _) -> inFlightPermits.release())
+                .thenAccept(outcome -> onOutcome(entry, outcome));
     }
 
-    private void settle(PendingEntry entry, CommitOutcome outcome) {
+    private void onOutcome(PendingEntry entry, CommitOutcome outcome) {
         switch (outcome) {
             case CommitOutcome.Applied applied -> {
                 try {
-                    entry.committed(applied);
+                    entry.onCommitted(applied);
                 } catch (RuntimeException e) {
                     fail("the log disagrees with the pending state", e);
                 }
             }
-            case CommitOutcome.Refused refused -> fail(refused.reason(), null);
+            case CommitOutcome.Dropped dropped -> fail(dropped.reason(), null);
             case CommitOutcome.Unknown unknown -> fail("an outcome is unknown", unknown.cause());
         }
     }
@@ -325,26 +325,26 @@ public final class LeaderLoop implements AutoCloseable {
     private void fail(String reason, @Nullable Throwable cause) {
         if (!closed) {
             log.warn("Term {} is given up: {}", term, reason, cause);
-            giveUpTerm.run();
+            stepDown.run();
         }
         close();
         throw new CompletionException("term " + term + " is over", cause);
     }
 
-    private Transaction transaction(DecisionResult<?> decided, long now) {
-        Transaction.Builder transaction = stamped(now).addAllMutations(decided.mutations());
-        decided.request().ifPresent(request -> {
+    private Transaction buildTransaction(DecisionResult<?> result, long now) {
+        Transaction.Builder transaction = newTransaction(now).addAllMutations(result.mutations());
+        result.request().ifPresent(request -> {
             transaction.setRequest(request);
-            transaction.addPreconditions(unknownBefore(request));
+            transaction.addPreconditions(notYetRecorded(request));
         });
         return transaction.build();
     }
 
-    private static Precondition unknownBefore(RequestRecord request) {
+    private static Precondition notYetRecorded(RequestRecord request) {
         return Precondition.newBuilder().setRequestUnknown(request.getId()).build();
     }
 
-    private Transaction.Builder stamped(long now) {
+    private Transaction.Builder newTransaction(long now) {
         return Transaction.newBuilder().setClockMillis(now).setWallTime(wallClock.get());
     }
 

@@ -14,9 +14,9 @@ public abstract class LeaderTask implements AutoCloseable {
      * Blocks a frequently polling task while the state has no work for it, because every wake-up is measurable on an
      * idle host.
      */
-    public interface Rest {
+    public interface IdleWait {
         /** Blocks until there is a state newer than {@code seen}, or a long timeout expires. */
-        void awaitAfter(ClusterState seen) throws InterruptedException;
+        void awaitNewerThan(ClusterState seen) throws InterruptedException;
     }
 
     private final Duration period;
@@ -34,7 +34,7 @@ public abstract class LeaderTask implements AutoCloseable {
     }
 
     /** Does the work that is due. Failed work is retried at the next poll. */
-    protected abstract void look() throws InterruptedException;
+    protected abstract void poll() throws InterruptedException;
 
     /** Returns the poll interval, which is also the time that one poll may wait for a commit. */
     protected final Duration period() {
@@ -55,7 +55,7 @@ public abstract class LeaderTask implements AutoCloseable {
         try {
             while (true) {
                 Thread.sleep(period);
-                lookOnce();
+                pollSafely();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -63,9 +63,9 @@ public abstract class LeaderTask implements AutoCloseable {
     }
 
     /** A poll that fails because of a bug must not stop the task for the rest of the term. */
-    private void lookOnce() throws InterruptedException {
+    private void pollSafely() throws InterruptedException {
         try {
-            look();
+            poll();
         } catch (RuntimeException e) {
             log.error("{} failed, trying again", thread.getName(), e);
         }

@@ -38,9 +38,9 @@ public final class LostManagerDetector extends LeaderTask {
     }
 
     @Override
-    protected void look() throws InterruptedException {
+    protected void poll() throws InterruptedException {
         try {
-            int lost = decisions.commit(loseSessionsOfAllBut(Set.copyOf(reachablePeers.get())), period());
+            int lost = decisions.commit(markUnreachableSessionsLost(Set.copyOf(reachablePeers.get())), period());
             if (lost > 0) {
                 log.info("Reported {} sessions of silent managers lost", lost);
             }
@@ -53,11 +53,11 @@ public final class LostManagerDetector extends LeaderTask {
      * Returns a decision that marks the active sessions of all unreachable managers as lost. The response is the number
      * of sessions.
      */
-    static Decision<Integer> loseSessionsOfAllBut(Set<String> reachablePeers) {
+    static Decision<Integer> markUnreachableSessionsLost(Set<String> reachablePeers) {
         return (pending, now) -> {
             List<Mutation> lost = pending.nodes().stream()
-                    .filter(LostManagerDetector::hasHeldSession)
-                    .filter(node -> silent(pending, node.getSession().getManagerId(), reachablePeers))
+                    .filter(LostManagerDetector::hasActiveSession)
+                    .filter(node -> isUnreachable(pending, node.getSession().getManagerId(), reachablePeers))
                     .map(node -> Mutation.newBuilder()
                             .setLoseSession(LoseSession.newBuilder()
                                     .setNodeId(node.getId())
@@ -68,11 +68,11 @@ public final class LostManagerDetector extends LeaderTask {
         };
     }
 
-    private static boolean hasHeldSession(Node node) {
+    private static boolean hasActiveSession(Node node) {
         return node.hasSession() && node.getSession().getLostClockMillis() == 0;
     }
 
-    private static boolean silent(ClusterState state, String managerId, Set<String> reachablePeers) {
+    private static boolean isUnreachable(ClusterState state, String managerId, Set<String> reachablePeers) {
         return state.node(managerId)
                 .filter(Node::hasManager)
                 .filter(manager -> reachablePeers.contains(manager.getManager().getRaftPeerId()))

@@ -16,17 +16,17 @@ public record ManagerLevel(String manager, OptionalInt level) {
 
     /** Queries the feature levels of all other managers. */
     @FunctionalInterface
-    public interface Survey {
-        List<ManagerLevel> ask();
+    public interface Query {
+        List<ManagerLevel> queryAll();
     }
 
     /** Returns the result for a manager that responded. */
-    public static ManagerLevel of(String manager, int said) {
-        return new ManagerLevel(manager, OptionalInt.of(FeatureLevel.of(said)));
+    public static ManagerLevel of(String manager, int reportedLevel) {
+        return new ManagerLevel(manager, OptionalInt.of(FeatureLevel.of(reportedLevel)));
     }
 
     /** Returns the result for a manager that did not respond. */
-    public static ManagerLevel silent(String manager) {
+    public static ManagerLevel unreachable(String manager) {
         return new ManagerLevel(manager, OptionalInt.empty());
     }
 
@@ -34,12 +34,12 @@ public record ManagerLevel(String manager, OptionalInt level) {
      * Returns the reason why the cluster cannot be raised to a level, naming the managers that are too old or did not
      * respond; empty if it can.
      */
-    static Optional<String> obstacle(int level, List<ManagerLevel> managers) {
+    static Optional<String> blockingReason(int level, List<ManagerLevel> managers) {
         List<String> older = new ArrayList<>();
-        List<String> silent = new ArrayList<>();
+        List<String> unreachable = new ArrayList<>();
         for (ManagerLevel manager : managers) {
             if (manager.level.isEmpty()) {
-                silent.add(manager.manager);
+                unreachable.add(manager.manager);
             } else if (manager.level.getAsInt() < level) {
                 older.add(manager.manager);
             }
@@ -48,8 +48,8 @@ public record ManagerLevel(String manager, OptionalInt level) {
         if (!older.isEmpty()) {
             reasons.add("needs a newer version on " + String.join(", ", older));
         }
-        if (!silent.isEmpty()) {
-            reasons.add(String.join(", ", silent) + (silent.size() == 1 ? " does not answer" : " do not answer"));
+        if (!unreachable.isEmpty()) {
+            reasons.add(String.join(", ", unreachable) + (unreachable.size() == 1 ? " does not answer" : " do not answer"));
         }
         return reasons.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", reasons));
     }

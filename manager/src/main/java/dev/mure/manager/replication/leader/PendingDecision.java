@@ -15,16 +15,16 @@ import java.util.concurrent.atomic.AtomicReference;
 final class PendingDecision<R> {
 
     private enum Stage {
-        WAITING,
-        TAKEN_UP,
-        WITHDRAWN
+        QUEUED,
+        CLAIMED,
+        CANCELLED
     }
 
     private final Decision<R> decision;
     private final Duration timeout;
     private final long deadlineNanos;
-    private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.WAITING);
-    private final CompletableFuture<R> answer = new CompletableFuture<>();
+    private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.QUEUED);
+    private final CompletableFuture<R> response = new CompletableFuture<>();
 
     /**
      * Creates a queued decision.
@@ -42,47 +42,47 @@ final class PendingDecision<R> {
      * Claims the decision for evaluation; returns false if the caller no longer waits. From then on the outcome is
      * unknown until the decision is completed.
      */
-    boolean takeUp() {
-        return stage.compareAndSet(Stage.WAITING, Stage.TAKEN_UP);
+    boolean claim() {
+        return stage.compareAndSet(Stage.QUEUED, Stage.CLAIMED);
     }
 
     DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException {
         return decision.decide(pending, nowMillis);
     }
 
-    void answer(R value) {
-        answer.complete(value);
+    void complete(R value) {
+        response.complete(value);
     }
 
-    void refuse(RejectedException refusal) {
-        answer.completeExceptionally(refusal);
+    void reject(RejectedException rejection) {
+        response.completeExceptionally(rejection);
     }
 
     /** Fails the decision because the term ended before it was completed. */
     void abandon(String reason) {
-        end(reason, reason);
+        fail(reason, reason);
     }
 
     /** Fails the decision if its deadline has passed. */
     void expire(long nowNanos) {
         if (nowNanos - deadlineNanos >= 0) {
-            end("the leader is too busy: not begun within " + timeout.toMillis() + " ms",
+            fail("the leader is too busy: not begun within " + timeout.toMillis() + " ms",
                     "not known to be committed after " + timeout.toMillis() + " ms");
         }
     }
 
-    private void end(String notBegun, String unknown) {
-        answer.completeExceptionally(stage.compareAndSet(Stage.WAITING, Stage.WITHDRAWN)
-                ? new NotLeadingException(notBegun)
+    private void fail(String notStartedMessage, String unknown) {
+        response.completeExceptionally(stage.compareAndSet(Stage.QUEUED, Stage.CANCELLED)
+                ? new NotLeadingException(notStartedMessage)
                 : new OutcomeUnknownException(unknown));
     }
 
     R await() throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         try {
-            return answer.get();
+            return response.get();
         } catch (ExecutionException e) {
             switch (e.getCause()) {
-                case RejectedException refusal -> throw refusal;
+                case RejectedException rejection -> throw rejection;
                 case NotLeadingException notLeading -> throw notLeading;
                 case OutcomeUnknownException unknown -> throw unknown;
                 case null, default -> throw new IllegalStateException("a decision failed", e);

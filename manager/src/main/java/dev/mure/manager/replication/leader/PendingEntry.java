@@ -11,7 +11,7 @@ import java.util.List;
 final class PendingEntry {
 
     private final Batch.Builder batch;
-    private final List<Runnable> answers = new ArrayList<>();
+    private final List<Runnable> callbacks = new ArrayList<>();
     private int bytes;
 
     PendingEntry(long term) {
@@ -29,16 +29,16 @@ final class PendingEntry {
     }
 
     /** Registers a callback to run after the commit. */
-    void afterCommit(Runnable answer) {
-        answers.add(answer);
+    void afterCommit(Runnable callback) {
+        callbacks.add(callback);
     }
 
     boolean isEmpty() {
         return batch.getTransactionsCount() == 0;
     }
 
-    boolean hasRoomFor(Transaction transaction, int mostTransactions, int mostBytes) {
-        return batch.getTransactionsCount() < mostTransactions && bytes + transaction.getSerializedSize() <= mostBytes;
+    boolean canFit(Transaction transaction, int maxTransactions, int maxBytes) {
+        return batch.getTransactionsCount() < maxTransactions && bytes + transaction.getSerializedSize() <= maxBytes;
     }
 
     Batch batch() {
@@ -51,12 +51,12 @@ final class PendingEntry {
      * @throws IllegalStateException if the log rejected a transaction that was decided on the pending state, which
      *     means that the pending state is wrong
      */
-    void committed(CommitOutcome.Applied outcome) {
+    void onCommitted(CommitOutcome.Applied outcome) {
         for (TransactionResult result : outcome.results()) {
             if (result instanceof TransactionResult.Rejected rejected) {
                 throw new IllegalStateException("a decided transaction was rejected: " + rejected.reason());
             }
         }
-        answers.forEach(Runnable::run);
+        callbacks.forEach(Runnable::run);
     }
 }

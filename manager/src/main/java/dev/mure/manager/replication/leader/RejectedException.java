@@ -20,7 +20,7 @@ public final class RejectedException extends Exception {
         /** The request may have been applied before, but too long ago to determine. */
         OUTCOME_UNKNOWN,
         /** The request cannot be evaluated because of a bug in Mure. */
-        MISTAKE
+        INTERNAL
     }
 
     private final Kind kind;
@@ -36,7 +36,7 @@ public final class RejectedException extends Exception {
     }
 
     /** Returns this rejection with its message prefixed by the affected part of a multi-part request. */
-    public RejectedException about(String part) {
+    public RejectedException withPrefix(String part) {
         return new RejectedException(kind, part + ": " + getMessage());
     }
 

@@ -42,13 +42,13 @@ public final class RootRetirement extends LeaderTask {
     }
 
     @Override
-    protected void look() throws InterruptedException {
+    protected void poll() throws InterruptedException {
         if (state.get().cluster().map(Cluster::getTrust).filter(ClusterTrust::hasRotation).isEmpty()) {
             return;
         }
         Set<String> reachable = Set.copyOf(reachablePeers.get());
         try {
-            if (decisions.commit((pending, now) -> decided(RootRotationRule.end(pending, now, reachable)), period())) {
+            if (decisions.commit((pending, now) -> toResult(RootRotationRule.tryComplete(pending, now, reachable)), period())) {
                 log.info("The cluster's new root has taken the place of the old one, which is trusted no more");
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
@@ -56,7 +56,7 @@ public final class RootRetirement extends LeaderTask {
         }
     }
 
-    private static DecisionResult<Boolean> decided(Optional<Mutation> end) {
-        return new DecisionResult<>(end.map(List::of).orElse(List.of()), Optional.empty(), end.isPresent());
+    private static DecisionResult<Boolean> toResult(Optional<Mutation> completion) {
+        return new DecisionResult<>(completion.map(List::of).orElse(List.of()), Optional.empty(), completion.isPresent());
     }
 }

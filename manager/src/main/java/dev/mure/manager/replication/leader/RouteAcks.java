@@ -13,29 +13,29 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class RouteAcks {
 
-    private record Taken(String sessionId, long index) {}
+    private record Ack(String sessionId, long index) {}
 
-    private final Map<String, Taken> byNode = new ConcurrentHashMap<>();
+    private final Map<String, Ack> byNode = new ConcurrentHashMap<>();
 
-    public void note(ReportRequest report) {
-        for (NodeObservations seen : report.getObservedList()) {
-            if (seen.hasRoutesTaken()) {
-                Taken now = new Taken(seen.getSessionId(), seen.getRoutesTaken());
-                byNode.merge(seen.getNodeId(), now,
-                        (before, later) -> before.sessionId.equals(later.sessionId) && before.index > later.index
-                                ? before
-                                : later);
+    public void record(ReportRequest report) {
+        for (NodeObservations observations : report.getObservedList()) {
+            if (observations.hasRoutesTaken()) {
+                Ack reported = new Ack(observations.getSessionId(), observations.getRoutesTaken());
+                byNode.merge(observations.getNodeId(), reported,
+                        (existing, incoming) -> existing.sessionId.equals(incoming.sessionId) && existing.index > incoming.index
+                                ? existing
+                                : incoming);
             }
         }
     }
 
     /** Returns the state index of the routes that the node has acknowledged in its current session; 0 if unknown. */
-    public long by(Node node) {
-        Taken taken = byNode.get(node.getId());
-        return taken != null && taken.sessionId.equals(node.getSession().getId()) ? taken.index : 0;
+    public long ackedIndex(Node node) {
+        Ack ack = byNode.get(node.getId());
+        return ack != null && ack.sessionId.equals(node.getSession().getId()) ? ack.index : 0;
     }
 
-    void forgetRemovedNodes(ClusterState state) {
+    void pruneRemovedNodes(ClusterState state) {
         byNode.keySet().removeIf(id -> state.node(id).isEmpty());
     }
 }

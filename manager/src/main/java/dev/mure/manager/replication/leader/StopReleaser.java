@@ -20,14 +20,14 @@ public final class StopReleaser extends LeaderTask {
 
     private static final Logger log = LoggerFactory.getLogger(StopReleaser.class);
 
-    private static final Duration COMMIT = Duration.ofSeconds(1);
+    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(1);
 
     private final Decisions decisions;
     private final Supplier<ClusterState> state;
     private final LongSupplier stateClock;
-    private final RouteAcks taken;
-    private final Rest rest;
-    private final RouteConvergence settlement = new RouteConvergence();
+    private final RouteAcks acks;
+    private final IdleWait idleWait;
+    private final RouteConvergence convergence = new RouteConvergence();
 
     /**
      * Creates the task; {@link #start} starts it.
@@ -37,29 +37,29 @@ public final class StopReleaser extends LeaderTask {
      * @param period the poll interval
      */
     public StopReleaser(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
-            RouteAcks taken, Duration period, Rest rest) {
+            RouteAcks acks, Duration period, IdleWait idleWait) {
         super("stop-release-" + term, period);
         this.decisions = decisions;
         this.state = state;
         this.stateClock = stateClock;
-        this.taken = taken;
-        this.rest = rest;
+        this.acks = acks;
+        this.idleWait = idleWait;
     }
 
     @Override
-    protected void look() throws InterruptedException {
-        ClusterState now = state.get();
-        Optional<SettledRoutes> settled = settlement.look(now, taken::by, stateClock.getAsLong());
-        if (!HeldStops.needRelease(now)) {
-            rest.awaitAfter(now);
+    protected void poll() throws InterruptedException {
+        ClusterState current = state.get();
+        Optional<SettledRoutes> settled = convergence.check(current, acks::ackedIndex, stateClock.getAsLong());
+        if (!HeldStops.needsRelease(current)) {
+            idleWait.awaitNewerThan(current);
         }
         if (settled.isEmpty()) {
             return;
         }
-        taken.forgetRemovedNodes(now);
+        acks.pruneRemovedNodes(current);
         try {
             boolean _ = decisions.commit((pending, clock) -> new DecisionResult<>(
-                    List.of(RouteConvergence.mutation(pending, settled.get(), clock)), Optional.empty(), true), COMMIT);
+                    List.of(RouteConvergence.mutation(pending, settled.get(), clock)), Optional.empty(), true), COMMIT_TIMEOUT);
             if (settled.get().getAwaitedNodeIdsCount() > 0) {
                 log.info("Tasks that are to stop wait for nodes that still pass connections on to them: {}",
                         String.join(", ", settled.get().getAwaitedNodeIdsList()));

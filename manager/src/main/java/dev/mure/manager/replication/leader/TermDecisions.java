@@ -18,14 +18,14 @@ public final class TermDecisions implements Decisions {
     private @Nullable LeaderLoop loop;
 
     /** Creates and starts the loop for a newly opened term, replacing any earlier loop. */
-    public synchronized void begin(Supplier<LeaderLoop> next) {
-        end();
-        loop = next.get();
+    public synchronized void startTerm(Supplier<LeaderLoop> loopFactory) {
+        endTerm();
+        loop = loopFactory.get();
         loop.start();
     }
 
     /** Closes the current loop at the end of its term. */
-    public synchronized void end() {
+    public synchronized void endTerm() {
         if (loop != null) {
             loop.close();
             loop = null;
@@ -37,7 +37,7 @@ public final class TermDecisions implements Decisions {
      * that no caller gets an unknown outcome. Requests that arrive meanwhile fail with {@link NotLeadingException}.
      */
     public void drain(Duration timeout) throws InterruptedException {
-        LeaderLoop last = take();
+        LeaderLoop last = detachLoop();
         if (last == null) {
             return;
         }
@@ -51,27 +51,27 @@ public final class TermDecisions implements Decisions {
         }
     }
 
-    private synchronized @Nullable LeaderLoop take() {
+    private synchronized @Nullable LeaderLoop detachLoop() {
         LeaderLoop last = loop;
         loop = null;
         return last;
     }
 
     /** Returns the number of decisions queued for the leader thread; 0 if this manager is not the leader. */
-    public int waiting() {
-        return current().map(LeaderLoop::waiting).orElse(0);
+    public int queueSize() {
+        return current().map(LeaderLoop::queueSize).orElse(0);
     }
 
     @Override
-    public boolean leading() {
+    public boolean isLeader() {
         return current().isPresent();
     }
 
     @Override
     public <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        LeaderLoop open = current().orElseThrow(() -> new NotLeadingException("this manager does not lead"));
-        return open.commit(decision, timeout);
+        LeaderLoop active = current().orElseThrow(() -> new NotLeadingException("this manager does not lead"));
+        return active.commit(decision, timeout);
     }
 
     private synchronized Optional<LeaderLoop> current() {

@@ -20,16 +20,16 @@ import java.util.function.ToIntFunction;
  */
 final class WorkQueue {
 
-    private record Appointment(long atMillis, TimerKey subject) implements Comparable<Appointment> {
+    private record Timer(long atMillis, TimerKey key) implements Comparable<Timer> {
         @Override
-        public int compareTo(Appointment other) {
+        public int compareTo(Timer other) {
             int byTime = Long.compare(atMillis, other.atMillis);
-            return byTime != 0 ? byTime : subject.compareTo(other.subject);
+            return byTime != 0 ? byTime : key.compareTo(other.key);
         }
     }
 
-    private final TreeSet<Appointment> appointments = new TreeSet<>();
-    private final Map<TimerKey, Long> bySubject = new HashMap<>();
+    private final TreeSet<Timer> timers = new TreeSet<>();
+    private final Map<TimerKey, Long> dueMillisByKey = new HashMap<>();
     private final TreeSet<String> nodes = new TreeSet<>();
     private final TreeSet<String> services = new TreeSet<>();
     private final TreeSet<String> tasks = new TreeSet<>();
@@ -44,25 +44,25 @@ final class WorkQueue {
 
     /** Sets timers, keeping the earliest for each object; a planner that is woken too early sets its timer again. */
     void add(Wakeups wakeups) {
-        wakeups.at().forEach((subject, atMillis) -> {
-            Long known = bySubject.get(subject);
-            if (known != null && known <= atMillis) {
+        wakeups.times().forEach((key, atMillis) -> {
+            Long existing = dueMillisByKey.get(key);
+            if (existing != null && existing <= atMillis) {
                 return;
             }
-            if (known != null) {
-                appointments.remove(new Appointment(known, subject));
+            if (existing != null) {
+                timers.remove(new Timer(existing, key));
             }
-            bySubject.put(subject, atMillis);
-            appointments.add(new Appointment(atMillis, subject));
+            dueMillisByKey.put(key, atMillis);
+            timers.add(new Timer(atMillis, key));
         });
     }
 
     /** Returns the state time of the earliest timer; empty if there is none. */
-    OptionalLong nextAppointmentMillis() {
-        return appointments.isEmpty() ? OptionalLong.empty() : OptionalLong.of(appointments.first().atMillis());
+    OptionalLong nextTimerMillis() {
+        return timers.isEmpty() ? OptionalLong.empty() : OptionalLong.of(timers.first().atMillis());
     }
 
-    boolean hasUnseen() {
+    boolean hasWork() {
         return !nodes.isEmpty() || !services.isEmpty() || !tasks.isEmpty() || !objects.isEmpty();
     }
 
@@ -73,31 +73,31 @@ final class WorkQueue {
      *
      * @param nowMillis timers up to this state time are due
      */
-    Changes take(long nowMillis, ClusterState state, int mostTasks) {
+    Changes take(long nowMillis, ClusterState state, int maxTasks) {
         List<TimerKey> due = new ArrayList<>();
-        while (!appointments.isEmpty() && appointments.first().atMillis() <= nowMillis) {
-            TimerKey subject = appointments.removeFirst().subject();
-            bySubject.remove(subject);
-            due.add(subject);
+        while (!timers.isEmpty() && timers.first().atMillis() <= nowMillis) {
+            TimerKey key = timers.removeFirst().key();
+            dueMillisByKey.remove(key);
+            due.add(key);
         }
         add(Changes.due(due));
         return new Changes(
-                takeFirst(nodes, mostTasks, state::countOnNode),
-                takeFirst(services, mostTasks, state::countOfService),
-                takeFirst(tasks, mostTasks, _ -> 1),
-                takeFirst(objects, mostTasks, _ -> 1));
+                takeFirst(nodes, maxTasks, state::taskCountOnNode),
+                takeFirst(services, maxTasks, state::taskCountOfService),
+                takeFirst(tasks, maxTasks, _ -> 1),
+                takeFirst(objects, maxTasks, _ -> 1));
     }
 
-    private static SortedSet<String> takeFirst(NavigableSet<String> from, int mostTasks, ToIntFunction<String> count) {
-        TreeSet<String> taken = new TreeSet<>();
-        long counted = 0;
-        while (!from.isEmpty()) {
-            counted += Math.max(1, count.applyAsInt(from.first()));
-            if (counted > mostTasks && !taken.isEmpty()) {
+    private static SortedSet<String> takeFirst(NavigableSet<String> queue, int maxTasks, ToIntFunction<String> taskCount) {
+        TreeSet<String> batch = new TreeSet<>();
+        long total = 0;
+        while (!queue.isEmpty()) {
+            total += Math.max(1, taskCount.applyAsInt(queue.first()));
+            if (total > maxTasks && !batch.isEmpty()) {
                 break;
             }
-            taken.add(from.removeFirst());
+            batch.add(queue.removeFirst());
         }
-        return taken;
+        return batch;
     }
 }

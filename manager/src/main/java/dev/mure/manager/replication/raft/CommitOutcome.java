@@ -19,7 +19,7 @@ public sealed interface CommitOutcome {
     }
 
     /** The batch was never passed to the log, so it is definitely not applied, now or later. */
-    record Refused(String reason) implements CommitOutcome {}
+    record Dropped(String reason) implements CommitOutcome {}
 
     /** The batch may have been committed, or may still be. The term is closed. */
     record Unknown(Throwable cause) implements CommitOutcome {}

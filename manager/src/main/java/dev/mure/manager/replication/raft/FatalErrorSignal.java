@@ -12,31 +12,31 @@ final class FatalErrorSignal {
 
     private static final Logger log = LoggerFactory.getLogger(FatalErrorSignal.class);
 
-    private final CompletableFuture<FatalReason> died = new CompletableFuture<>();
-    private final AtomicBoolean sealed = new AtomicBoolean();
+    private final CompletableFuture<FatalReason> future = new CompletableFuture<>();
+    private final AtomicBoolean suppressed = new AtomicBoolean();
     private volatile @Nullable FatalReason reason;
 
     /** Reports a fatal error. No-op if one was already reported or the member is being closed. */
-    void die(FatalReason.Kind kind, String message) {
-        if (sealed.compareAndSet(false, true)) {
+    void raise(FatalReason.Kind kind, String message) {
+        if (suppressed.compareAndSet(false, true)) {
             log.error("This manager can't go on: {}", message);
-            FatalReason told = new FatalReason(kind, message);
-            reason = told;
+            FatalReason fatal = new FatalReason(kind, message);
+            reason = fatal;
             // The caller may hold Ratis' locks, so dependent callbacks must run on another thread.
-            Thread.ofVirtual().name("raft-died").start(() -> died.complete(told));
+            Thread.ofVirtual().name("raft-died").start(() -> future.complete(fatal));
         }
     }
 
     /** Ignores all further errors, because the member is being closed deliberately. */
-    void retire() {
-        sealed.set(true);
+    void suppress() {
+        suppressed.set(true);
     }
 
     Optional<FatalReason> reason() {
         return Optional.ofNullable(reason);
     }
 
-    CompletableFuture<FatalReason> died() {
-        return died;
+    CompletableFuture<FatalReason> future() {
+        return future;
     }
 }

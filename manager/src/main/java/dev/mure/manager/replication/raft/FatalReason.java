@@ -19,16 +19,16 @@ public record FatalReason(Kind kind, String message) {
         UNREADABLE(76, "The log or a snapshot was altered, or is encrypted with a key that it does not have.");
 
         private final int exitCode;
-        private final String meaning;
+        private final String description;
 
-        Kind(int exitCode, String meaning) {
+        Kind(int exitCode, String description) {
             this.exitCode = exitCode;
-            this.meaning = meaning;
+            this.description = description;
         }
 
         /** Returns the description shown in the help and the manual. */
-        public String meaning() {
-            return meaning;
+        public String description() {
+            return description;
         }
 
         public int exitCode() {

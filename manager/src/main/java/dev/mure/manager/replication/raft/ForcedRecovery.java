@@ -32,12 +32,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 public final class ForcedRecovery {
 
-    private static final String MARK = "raft-recovered";
+    private static final String MARKER_FILE = "raft-recovered";
     /** Content of the marker file if the member's address differs from the one that the agents use. */
     private static final String MOVED = "moved";
-    private static final Duration LOOK_FOR_LEADER = Duration.ofSeconds(3);
-    private static final Duration TAKE_OVER = Duration.ofSeconds(30);
-    private static final Duration POLL = Duration.ofMillis(20);
+    private static final Duration LEADER_DISCOVERY_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /**
      * The Raft position of a surviving member.
@@ -61,14 +61,14 @@ public final class ForcedRecovery {
      *
      * @throws RaftStartException if the member cannot start, or if the cluster has a leader and so needs no recovery
      */
-    public static Survivor look(RaftSettings settings, PeerTls tls, DataKeys keys)
+    public static Survivor inspect(RaftSettings settings, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {
-        return look(settings, RaftEnvironment.real(tls, keys));
+        return inspect(settings, RaftEnvironment.production(tls, keys));
     }
 
-    static Survivor look(RaftSettings settings, RaftEnvironment environment)
+    static Survivor inspect(RaftSettings settings, RaftEnvironment environment)
             throws RaftStartException, InterruptedException {
-        return look(settings, environment, false);
+        return inspect(settings, environment, false);
     }
 
     /**
@@ -77,10 +77,10 @@ public final class ForcedRecovery {
      * @param changesAddress true if the member is to get a new address; a sole voter is then expected to elect itself,
      *     which is no reason to abort
      */
-    private static Survivor look(RaftSettings settings, RaftEnvironment environment, boolean moves)
+    private static Survivor inspect(RaftSettings settings, RaftEnvironment environment, boolean changesAddress)
             throws RaftStartException, InterruptedException {
         try (RaftMember member = RaftBootstrap.restart(settings, environment)) {
-            if (moves && member.voters().size() == 1) {
+            if (changesAddress && member.voters().size() == 1) {
                 awaitLeadership(member);
             } else {
                 requireNoLeader(member);
@@ -92,16 +92,16 @@ public final class ForcedRecovery {
     }
 
     private static void requireNoLeader(RaftMember member) throws RaftStartException, InterruptedException {
-        Deadline end = Deadline.in(LOOK_FOR_LEADER);
-        while (!end.isOver()) {
+        Deadline deadline = Deadline.after(LEADER_DISCOVERY_TIMEOUT);
+        while (!deadline.isExpired()) {
             Optional<String> leader = member.leaderPeerId();
-            if (member.died().isDone()) {
-                throw new RaftStartException(member.died().join().message());
+            if (member.fatalError().isDone()) {
+                throw new RaftStartException(member.fatalError().join().message());
             }
             if (leader.isPresent()) {
                 throw new RaftStartException(leader.get() + " leads the cluster: there is nothing to recover");
             }
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
@@ -113,45 +113,45 @@ public final class ForcedRecovery {
      * @return the member's position before the recovery
      * @throws RaftStartException in the same cases as {@link #inspect}, or if the directory cannot be written
      */
-    public static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, PeerTls tls, DataKeys keys)
+    public static Survivor forceNewCluster(RaftSettings settings, RaftSettings newSettings, PeerTls tls, DataKeys keys)
             throws RaftStartException, InterruptedException {
-        return forceNewCluster(settings, next, RaftEnvironment.real(tls, keys));
+        return forceNewCluster(settings, newSettings, RaftEnvironment.production(tls, keys));
     }
 
-    static Survivor forceNewCluster(RaftSettings settings, RaftSettings next, RaftEnvironment environment)
+    static Survivor forceNewCluster(RaftSettings settings, RaftSettings newSettings, RaftEnvironment environment)
             throws RaftStartException, InterruptedException {
-        boolean moved = !next.advertisedAddress().equals(settings.advertisedAddress());
-        Survivor survivor = look(settings, environment, moved);
+        boolean moved = !newSettings.advertisedAddress().equals(settings.advertisedAddress());
+        Survivor survivor = inspect(settings, environment, moved);
         try {
-            DurableFiles.write(settings.dataDir().resolve(MARK),
+            DurableFiles.write(settings.dataDir().resolve(MARKER_FILE),
                     (moved ? MOVED : "").getBytes(StandardCharsets.UTF_8));
             Path configuration = survivor.identity().groupDir(settings).resolve("current").resolve("raft-meta.conf");
             // The newest configuration wins, so this one must come after every entry in the log.
-            TermIndex behindAll = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
+            TermIndex afterLastEntry = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
             DurableFiles.write(configuration,
-                    alone(behindAll, survivor.identity().peerId(), next.advertisedAddress()).toByteArray());
+                    singleMemberConfiguration(afterLastEntry, survivor.identity().peerId(), newSettings.advertisedAddress()).toByteArray());
         } catch (IOException e) {
             throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
         }
-        try (RaftMember member = RaftBootstrap.restart(next, environment)) {
+        try (RaftMember member = RaftBootstrap.restart(newSettings, environment)) {
             awaitLeadership(member);
         }
         return survivor;
     }
 
     private static void awaitLeadership(RaftMember member) throws RaftStartException, InterruptedException {
-        Deadline end = Deadline.in(TAKE_OVER);
+        Deadline deadline = Deadline.after(LEADERSHIP_TIMEOUT);
         while (member.openTerm().isEmpty()) {
-            if (end.isOver()) {
-                throw new RaftStartException("the member does not lead after " + TAKE_OVER.toSeconds()
+            if (deadline.isExpired()) {
+                throw new RaftStartException("the member does not lead after " + LEADERSHIP_TIMEOUT.toSeconds()
                         + " s though it is alone: look at its log");
             }
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
     /** Returns the configuration entry of a single-member cluster. */
-    static LogEntryProto alone(TermIndex position, String peerId, String address) {
+    static LogEntryProto singleMemberConfiguration(TermIndex position, String peerId, String address) {
         return LogEntryProto.newBuilder()
                 .setTerm(position.getTerm())
                 .setIndex(position.getIndex())
@@ -162,16 +162,16 @@ public final class ForcedRecovery {
                 .build();
     }
 
-    static boolean isMarked(RaftSettings settings) {
-        return Files.exists(settings.dataDir().resolve(MARK));
+    static boolean hasMarker(RaftSettings settings) {
+        return Files.exists(settings.dataDir().resolve(MARKER_FILE));
     }
 
-    static boolean isMoved(RaftSettings settings) throws IOException {
-        return isMarked(settings) && Files.readString(settings.dataDir().resolve(MARK)).equals(MOVED);
+    static boolean hasMoved(RaftSettings settings) throws IOException {
+        return hasMarker(settings) && Files.readString(settings.dataDir().resolve(MARKER_FILE)).equals(MOVED);
     }
 
-    static void unmark(RaftSettings settings) throws IOException {
-        Files.deleteIfExists(settings.dataDir().resolve(MARK));
+    static void deleteMarker(RaftSettings settings) throws IOException {
+        Files.deleteIfExists(settings.dataDir().resolve(MARKER_FILE));
         DurableFiles.force(settings.dataDir());
     }
 }

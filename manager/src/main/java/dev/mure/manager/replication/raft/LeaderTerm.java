@@ -48,7 +48,7 @@ public final class LeaderTerm {
     public static final int MAX_BATCH_BYTES = RatisProperties.MAX_ENTRY_BYTES - (64 << 10);
 
     /** Number of deadline checks per commit timeout. A timer per proposal would wake a thread for every write. */
-    private static final int LOOKS_PER_TIMEOUT = 10;
+    private static final int CHECKS_PER_TIMEOUT = 10;
 
     private static final Logger log = LoggerFactory.getLogger(LeaderTerm.class);
 
@@ -56,11 +56,11 @@ public final class LeaderTerm {
     private final Duration commitTimeout;
     private final EntryCodec codec;
     private final Function<Proposal, CompletableFuture<RaftClientReply>> raftLog;
-    private final ScheduledExecutorService deadlines;
+    private final ScheduledExecutorService scheduler;
     private final Runnable onClosed;
     private final AtomicBoolean open = new AtomicBoolean(true);
-    private final Semaphore places = new Semaphore(MAX_IN_FLIGHT);
-    private final Semaphore bytes = new Semaphore(MAX_IN_FLIGHT_BYTES);
+    private final Semaphore batchPermits = new Semaphore(MAX_IN_FLIGHT);
+    private final Semaphore bytePermits = new Semaphore(MAX_IN_FLIGHT_BYTES);
     /** The deadline of each proposal in flight, in {@link System#nanoTime}. */
     private final Map<Proposal, Long> inFlight = new ConcurrentHashMap<>();
     private final LinkedBlockingQueue<Optional<Proposal>> queue = new LinkedBlockingQueue<>();
@@ -73,18 +73,18 @@ public final class LeaderTerm {
      * @param onClosed called once, on any thread; must not block
      */
     LeaderTerm(long number, Duration commitTimeout, EntryCodec codec,
-            Function<Proposal, CompletableFuture<RaftClientReply>> raftLog, ScheduledExecutorService deadlines,
+            Function<Proposal, CompletableFuture<RaftClientReply>> raftLog, ScheduledExecutorService scheduler,
             Runnable onClosed) {
         this.number = number;
         this.commitTimeout = commitTimeout;
         this.codec = codec;
         this.raftLog = raftLog;
-        this.deadlines = deadlines;
+        this.scheduler = scheduler;
         this.onClosed = onClosed;
         // Ratis may block the appending thread for as long as the disk stalls; the submitting thread must not wait for
         // that.
         Thread.ofPlatform().name("raft-append-" + number).daemon().start(this::append);
-        watchDeadlines();
+        checkDeadlines();
     }
 
     /** Returns the Raft term number, which batches must carry. */
@@ -110,16 +110,16 @@ public final class LeaderTerm {
             throw new IllegalArgumentException(
                     "a batch of term " + batch.getTerm() + " was submitted in term " + number);
         }
-        Optional<String> tooLarge = tooLarge(batch);
-        if (tooLarge.isPresent()) {
-            return refused(tooLarge.get());
+        Optional<String> sizeError = checkSize(batch);
+        if (sizeError.isPresent()) {
+            return dropped(sizeError.get());
         }
-        Proposal proposal = new Proposal(batch, codec, this::done);
+        Proposal proposal = new Proposal(batch, codec, this::onProposalDone);
         if (!isOpen()) {
-            return refused(closedReason());
+            return dropped(closedReason());
         }
-        if (!enter(proposal)) {
-            return refused("no place for another proposal within " + commitTimeout);
+        if (!acquirePermits(proposal)) {
+            return dropped("no place for another proposal within " + commitTimeout);
         }
         inFlight.put(proposal, System.nanoTime() + commitTimeout.toNanos());
         queue.add(Optional.of(proposal));
@@ -133,11 +133,11 @@ public final class LeaderTerm {
     /** Closes the term: nothing more is proposed in it, and this member steps down. Thread-safe; never blocks. */
     public void close(String reason) {
         if (open.compareAndSet(true, false)) {
-            settle(reason);
+            finishClose(reason);
         }
     }
 
-    private void settle(String reason) {
+    private void finishClose(String reason) {
         log.info("Term {} is closed: {}", number, reason);
         NotLeaderException cause = new NotLeaderException("term " + number + " ended: " + reason);
         inFlight.keySet().forEach(proposal -> proposal.abandon(closedReason(), cause));
@@ -150,7 +150,7 @@ public final class LeaderTerm {
         return inFlight.size();
     }
 
-    private void watchDeadlines() {
+    private void checkDeadlines() {
         long now = System.nanoTime();
         inFlight.forEach((proposal, deadline) -> {
             if (deadline - now <= 0) {
@@ -159,7 +159,7 @@ public final class LeaderTerm {
         });
         if (isOpen()) {
             try {
-                var _ = deadlines.schedule(this::watchDeadlines, commitTimeout.toNanos() / LOOKS_PER_TIMEOUT,
+                var _ = scheduler.schedule(this::checkDeadlines, commitTimeout.toNanos() / CHECKS_PER_TIMEOUT,
                         TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException e) {
                 close("the member was closed");
@@ -167,13 +167,13 @@ public final class LeaderTerm {
         }
     }
 
-    private boolean enter(Proposal proposal) throws InterruptedException {
-        Deadline deadline = Deadline.in(commitTimeout);
-        if (!places.tryAcquire(commitTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
+    private boolean acquirePermits(Proposal proposal) throws InterruptedException {
+        Deadline deadline = Deadline.after(commitTimeout);
+        if (!batchPermits.tryAcquire(commitTimeout.toNanos(), TimeUnit.NANOSECONDS)) {
             return false;
         }
-        if (!bytes.tryAcquire(proposal.size(), deadline.left().toNanos(), TimeUnit.NANOSECONDS)) {
-            places.release();
+        if (!bytePermits.tryAcquire(proposal.size(), deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)) {
+            batchPermits.release();
             return false;
         }
         return true;
@@ -183,7 +183,7 @@ public final class LeaderTerm {
     private void append() {
         try {
             for (Optional<Proposal> next = queue.take(); next.isPresent(); next = queue.take()) {
-                if (isOpen() && next.get().handOver()) {
+                if (isOpen() && next.get().tryHandOver()) {
                     append(next.get());
                 }
             }
@@ -213,21 +213,21 @@ public final class LeaderTerm {
      * get committed, and later decisions depend on it. The term is marked closed before the outcome becomes visible.
      */
     private void fail(Proposal proposal, Throwable cause) {
-        boolean first = open.compareAndSet(true, false);
+        boolean wasOpen = open.compareAndSet(true, false);
         proposal.abandon(closedReason(), cause);
-        if (first) {
-            settle("a proposal failed: " + cause);
+        if (wasOpen) {
+            finishClose("a proposal failed: " + cause);
         }
     }
 
-    private void done(Proposal proposal, CommitOutcome outcome) {
+    private void onProposalDone(Proposal proposal, CommitOutcome outcome) {
         inFlight.remove(proposal);
-        places.release();
-        bytes.release(proposal.size());
+        batchPermits.release();
+        bytePermits.release(proposal.size());
         proposal.outcome().complete(outcome);
     }
 
-    private static Optional<String> tooLarge(Batch batch) {
+    private static Optional<String> checkSize(Batch batch) {
         for (Transaction transaction : batch.getTransactionsList()) {
             if (transaction.getSerializedSize() > MAX_TRANSACTION_BYTES) {
                 return Optional.of("a transaction of " + transaction.getSerializedSize() + " bytes, at most "
@@ -244,8 +244,8 @@ public final class LeaderTerm {
         return "term " + number + " is over";
     }
 
-    private static CompletableFuture<CommitOutcome> refused(String reason) {
-        return CompletableFuture.completedFuture(new CommitOutcome.Refused(reason));
+    private static CompletableFuture<CommitOutcome> dropped(String reason) {
+        return CompletableFuture.completedFuture(new CommitOutcome.Dropped(reason));
     }
 
     @Override

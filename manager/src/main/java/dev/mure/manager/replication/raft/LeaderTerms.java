@@ -33,8 +33,8 @@ final class LeaderTerms implements AutoCloseable {
     private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
     private final LocalRaftServer server;
-    private final LongFunction<LeaderTerm> terms;
-    private final Duration tick;
+    private final LongFunction<LeaderTerm> termFactory;
+    private final Duration pollInterval;
     private final Semaphore signal = new Semaphore(0);
     private final List<LeadershipListener> listeners = new CopyOnWriteArrayList<>();
     private final ExecutorService notifications =
@@ -43,7 +43,7 @@ final class LeaderTerms implements AutoCloseable {
     private volatile @Nullable LeaderTerm term;
     private volatile Instant openedAt = Instant.EPOCH;
     private volatile boolean closing;
-    private volatile boolean handingOver;
+    private volatile boolean transferring;
 
     /**
      * Creates an instance; {@link #start} starts it.
@@ -51,10 +51,10 @@ final class LeaderTerms implements AutoCloseable {
      * @param termFactory creates the term with a given number
      * @param pollInterval the time between checks when there is no wake-up
      */
-    LeaderTerms(LocalRaftServer server, LongFunction<LeaderTerm> terms, Duration tick) {
+    LeaderTerms(LocalRaftServer server, LongFunction<LeaderTerm> termFactory, Duration pollInterval) {
         this.server = server;
-        this.terms = terms;
-        this.tick = tick;
+        this.termFactory = termFactory;
+        this.pollInterval = pollInterval;
         observer = Thread.ofPlatform().name("raft-leadership").daemon().unstarted(this::observe);
     }
 
@@ -63,27 +63,27 @@ final class LeaderTerms implements AutoCloseable {
     }
 
     /** Triggers a check, because leadership may have changed. Thread-safe; never blocks. */
-    void lookAgain() {
+    void wakeUp() {
         signal.release();
     }
 
     /** Notifies the listeners that a leader is known. Thread-safe; never blocks. */
-    void leaderFound() {
-        lookAgain();
+    void onLeaderFound() {
+        wakeUp();
         try {
-            notifications.execute(() -> listeners.forEach(LeadershipListener::leaderFound));
+            notifications.execute(() -> listeners.forEach(LeadershipListener::onLeaderFound));
         } catch (RejectedExecutionException e) {
             log.debug("A leader was found after the end");
         }
     }
 
     /** Closes the open term, because leadership is lost or in doubt. Thread-safe; never blocks. */
-    void lost(String reason) {
+    void onLeadershipLost(String reason) {
         LeaderTerm open = term;
         if (open != null) {
             open.close(reason);
         }
-        lookAgain();
+        wakeUp();
     }
 
     Optional<LeaderTerm> openTerm() {
@@ -96,12 +96,12 @@ final class LeaderTerms implements AutoCloseable {
     }
 
     /** Adds a listener, and notifies it of a term that is already open. */
-    void add(LeadershipListener listener) {
+    void addListener(LeadershipListener listener) {
         notifications.execute(() -> {
             listeners.add(listener);
-            LeaderTerm told = toldOpen;
-            if (told != null) {
-                tell(listener, told, true);
+            LeaderTerm notified = notifiedTerm;
+            if (notified != null) {
+                notifyListener(listener, notified, true);
             }
         });
     }
@@ -110,44 +110,44 @@ final class LeaderTerms implements AutoCloseable {
      * The term whose opening, but not yet whose closing, was reported to the listeners. Accessed only on the listener
      * thread.
      */
-    private @Nullable LeaderTerm toldOpen;
+    private @Nullable LeaderTerm notifiedTerm;
 
     private void observe() {
         while (!closing) {
             try {
-                look();
-                boolean told = signal.tryAcquire(tick.toNanos(), TimeUnit.NANOSECONDS);
-                if (told) {
+                reconcile();
+                boolean notified = signal.tryAcquire(pollInterval.toNanos(), TimeUnit.NANOSECONDS);
+                if (notified) {
                     signal.drainPermits();
                 }
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
                 log.error("Can't see who leads", e);
-                lost("in doubt: " + e);
+                onLeadershipLost("in doubt: " + e);
             }
         }
     }
 
-    private void look() {
-        OptionalLong ready = server.readyTerm();
-        LeaderTerm known = term;
-        if (known != null && (ready.isEmpty() || ready.getAsLong() != known.number())) {
-            known.close("this manager does not lead any more");
+    private void reconcile() {
+        OptionalLong readyTerm = server.readyTerm();
+        LeaderTerm current = term;
+        if (current != null && (readyTerm.isEmpty() || readyTerm.getAsLong() != current.number())) {
+            current.close("this manager does not lead any more");
             term = null;
-            announceClosed(known);
-            known = null;
+            notifyClosed(current);
+            current = null;
         }
-        if (ready.isPresent() && known == null) {
-            LeaderTerm opened = terms.apply(ready.getAsLong());
+        if (readyTerm.isPresent() && current == null) {
+            LeaderTerm opened = termFactory.apply(readyTerm.getAsLong());
             openedAt = Instant.now();
             term = opened;
             log.info("Term {} is open", opened.number());
-            notifications.execute(() -> announceOpened(opened));
-        } else if (known != null && !known.isOpen()) {
-            announceClosed(known);
-            if (!handingOver) {
-                giveUp(known);
+            notifications.execute(() -> notifyOpened(opened));
+        } else if (current != null && !current.isOpen()) {
+            notifyClosed(current);
+            if (!transferring) {
+                stepDown(current);
             }
         }
     }
@@ -159,38 +159,38 @@ final class LeaderTerms implements AutoCloseable {
      * @param maxSilence voters that have not responded for longer are skipped
      * @return true if another member is the leader, or at least this member is not
      */
-    boolean handOver(Duration answering, Duration timeout) throws InterruptedException {
+    boolean transferLeadership(Duration maxSilence, Duration timeout) throws InterruptedException {
         Optional<LeaderTerm> open = openTerm();
         if (open.isEmpty()) {
             return true;
         }
-        Deadline end = Deadline.in(timeout);
-        handingOver = true;
+        Deadline deadline = Deadline.after(timeout);
+        transferring = true;
         try {
             open.get().close("leadership is handed over");
             List<String> successors =
-                    TransferCandidates.inOrder(server.voters(), server.answers(), server.committed(), answering);
+                    TransferCandidates.rank(server.voters(), server.peerResponses(), server.commitIndexes(), maxSilence);
             for (String successor : successors) {
                 // Half of the remaining time, to leave time for the next candidate.
-                Duration patience = end.left().dividedBy(2);
-                if (patience.isPositive() && transfer(successor, patience)) {
+                Duration attemptTimeout = deadline.remaining().dividedBy(2);
+                if (attemptTimeout.isPositive() && tryTransfer(successor, attemptTimeout)) {
                     return true;
                 }
             }
             return server.readyTerm().isEmpty();
         } finally {
-            handingOver = false;
-            lookAgain();
+            transferring = false;
+            wakeUp();
         }
     }
 
-    private boolean transfer(String successor, Duration timeout) throws InterruptedException {
+    private boolean tryTransfer(String successor, Duration timeout) throws InterruptedException {
         try {
-            boolean done = server.transferTo(successor, timeout)
+            boolean succeeded = server.transferLeadership(successor, timeout)
                     .get(timeout.toNanos(), TimeUnit.NANOSECONDS)
                     .isSuccess();
-            log.info("Leadership {} handed over to {}", done ? "is" : "could not be", successor);
-            return done;
+            log.info("Leadership {} handed over to {}", succeeded ? "is" : "could not be", successor);
+            return succeeded;
         } catch (ExecutionException | TimeoutException e) {
             log.warn("Leadership could not be handed over to {}: {}", successor, e.toString());
             return false;
@@ -201,40 +201,40 @@ final class LeaderTerms implements AutoCloseable {
      * Steps down when the term is closed but Ratis still leads in it: nothing can be proposed until there is a new
      * term.
      */
-    private void giveUp(LeaderTerm closed) {
+    private void stepDown(LeaderTerm closed) {
         Thread.ofVirtual().name("raft-step-down").start(() -> {
-            CompletableFuture<?> _ = server.stepDown(tick).whenComplete((reply, failure) -> {
+            CompletableFuture<?> _ = server.stepDown(pollInterval).whenComplete((reply, failure) -> {
                 log.debug("Gave up leadership in {}: {} {}", closed, reply, failure);
-                lookAgain();
+                wakeUp();
             });
         });
     }
 
-    private void announceOpened(LeaderTerm opened) {
-        toldOpen = opened;
-        listeners.forEach(listener -> tell(listener, opened, true));
+    private void notifyOpened(LeaderTerm opened) {
+        notifiedTerm = opened;
+        listeners.forEach(listener -> notifyListener(listener, opened, true));
     }
 
-    private void announceClosed(LeaderTerm closed) {
+    private void notifyClosed(LeaderTerm closed) {
         notifications.execute(() -> {
-            if (toldOpen == closed) {
-                toldOpen = null;
-                listeners.forEach(listener -> tell(listener, closed, false));
+            if (notifiedTerm == closed) {
+                notifiedTerm = null;
+                listeners.forEach(listener -> notifyListener(listener, closed, false));
             }
         });
     }
 
-    private static void tell(LeadershipListener listener, LeaderTerm about, boolean opened) {
+    private static void notifyListener(LeadershipListener listener, LeaderTerm term, boolean opened) {
         try {
             if (opened) {
-                listener.termOpened(about);
+                listener.onTermOpened(term);
             } else {
-                listener.termClosed(about);
+                listener.onTermClosed(term);
             }
         } catch (RuntimeException e) {
             // A leader that failed to initialize must step down.
-            log.error("A listener failed at {}", about, e);
-            about.close("a listener failed: " + e);
+            log.error("A listener failed at {}", term, e);
+            term.close("a listener failed: " + e);
         }
     }
 
@@ -246,7 +246,7 @@ final class LeaderTerms implements AutoCloseable {
         LeaderTerm last = term;
         if (last != null) {
             last.close("this manager stops");
-            announceClosed(last);
+            notifyClosed(last);
         }
         notifications.shutdown();
         try {

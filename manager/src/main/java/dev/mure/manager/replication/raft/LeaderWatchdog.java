@@ -14,12 +14,12 @@ final class LeaderWatchdog implements AutoCloseable {
 
     private final LocalRaftServer server;
     private final LeaderTerms leadership;
-    private final Duration limit;
-    private final Duration tick;
+    private final Duration timeout;
+    private final Duration pollInterval;
     private final LongSupplier nanoTime;
     private final Thread thread;
-    private @Nullable LeaderTerm watched;
-    private long heardNanos;
+    private @Nullable LeaderTerm watchedTerm;
+    private long lastQuorumNanos;
 
     /**
      * Creates the watchdog; {@link #start} starts it.
@@ -28,11 +28,11 @@ final class LeaderWatchdog implements AutoCloseable {
      *     quorum
      * @param pollInterval the time between checks
      */
-    LeaderWatchdog(LocalRaftServer server, LeaderTerms leadership, Duration limit, Duration tick, LongSupplier nanoTime) {
+    LeaderWatchdog(LocalRaftServer server, LeaderTerms leadership, Duration timeout, Duration pollInterval, LongSupplier nanoTime) {
         this.server = server;
         this.leadership = leadership;
-        this.limit = limit;
-        this.tick = tick;
+        this.timeout = timeout;
+        this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
         thread = Thread.ofPlatform().name("raft-watchdog").daemon().unstarted(this::watch);
     }
@@ -44,7 +44,7 @@ final class LeaderWatchdog implements AutoCloseable {
     private void watch() {
         try {
             while (true) {
-                Thread.sleep(tick);
+                Thread.sleep(pollInterval);
                 leadership.openTerm().ifPresent(this::check);
             }
         } catch (InterruptedException e) {
@@ -54,25 +54,25 @@ final class LeaderWatchdog implements AutoCloseable {
 
     private void check(LeaderTerm term) {
         try {
-            checkMajority(term);
+            checkQuorum(term);
         } catch (RuntimeException e) {
             term.close("can't see who answers: " + e);
         }
     }
 
-    private void checkMajority(LeaderTerm term) {
+    private void checkQuorum(LeaderTerm term) {
         long now = nanoTime.getAsLong();
-        if (term != watched || hearsMajority()) {
-            watched = term;
-            heardNanos = now;
-        } else if (now - heardNanos >= limit.toNanos()) {
-            term.close("no answer from a majority of the managers for " + limit.toMillis() + " ms");
+        if (term != watchedTerm || hasQuorum()) {
+            watchedTerm = term;
+            lastQuorumNanos = now;
+        } else if (now - lastQuorumNanos >= timeout.toNanos()) {
+            term.close("no answer from a majority of the managers for " + timeout.toMillis() + " ms");
         }
     }
 
-    private boolean hearsMajority() {
-        PeerResponses answers = server.answers();
-        return server.voters().majority(peer -> answers.from(peer, limit));
+    private boolean hasQuorum() {
+        PeerResponses responses = server.peerResponses();
+        return server.voters().hasMajority(peer -> responses.isResponsive(peer, timeout));
     }
 
     @Override

@@ -8,11 +8,11 @@ package dev.mure.manager.replication.raft;
 public interface LeadershipListener {
 
     /** Called when this member is the leader and has applied all earlier committed entries. */
-    void termOpened(LeaderTerm term);
+    void onTermOpened(LeaderTerm term);
 
     /** Called when the term has ended permanently. */
-    void termClosed(LeaderTerm term);
+    void onTermClosed(LeaderTerm term);
 
     /** Called when a leader becomes known, possibly this member. The leader's term may not be open yet. */
-    default void leaderFound() {}
+    default void onLeaderFound() {}
 }

@@ -55,23 +55,23 @@ final class LocalRaftServer implements AutoCloseable {
 
     static {
         keepRatisFromExiting();
-        PeerNameResolver.use();
+        PeerNameResolver.register();
     }
 
-    private static final Duration OWN_END_POLL = Duration.ofMillis(5);
+    private static final Duration SHUTDOWN_POLL_INTERVAL = Duration.ofMillis(5);
     private static final RaftGroupId NO_GROUP = RaftGroupId.valueOf(new UUID(0, 1));
 
     private final RaftServer server;
     private final RaftServer.Division division;
     /** The division, used directly for writes: the server would hand each write to another thread and wait for it. */
-    private final RaftClientAsynchronousProtocol writes;
-    private final ClientId client = ClientId.randomId();
-    private final AtomicLong calls = new AtomicLong();
+    private final RaftClientAsynchronousProtocol writeProtocol;
+    private final ClientId clientId = ClientId.randomId();
+    private final AtomicLong callIds = new AtomicLong();
 
     private LocalRaftServer(RaftServer server, RaftServer.Division division) {
         this.server = server;
         this.division = division;
-        this.writes = (RaftClientAsynchronousProtocol) division;
+        this.writeProtocol = (RaftClientAsynchronousProtocol) division;
     }
 
     /**
@@ -80,12 +80,12 @@ final class LocalRaftServer implements AutoCloseable {
      * @param group only this member for a new cluster; may be empty for a restart (the stored configuration applies) or
      *     a join
      */
-    static LocalRaftServer build(RaftPeerId id, RaftGroup group, StateMachine machine, RaftProperties properties,
+    static LocalRaftServer build(RaftPeerId id, RaftGroup group, StateMachine stateMachine, RaftProperties properties,
             Parameters parameters) throws IOException {
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(id)
                 .setGroup(group)
-                .setStateMachine(machine)
+                .setStateMachine(stateMachine)
                 .setProperties(properties)
                 .setParameters(parameters)
                 // The default option fails if the directory exists; RECOVER also creates a missing one.
@@ -114,14 +114,14 @@ final class LocalRaftServer implements AutoCloseable {
     /** Appends a proposal to the log; returns once its position is fixed or Ratis has rejected it. */
     CompletableFuture<RaftClientReply> append(Proposal proposal) {
         RaftClientRequest request = RaftClientRequest.newBuilder()
-                .setClientId(client)
+                .setClientId(clientId)
                 .setServerId(server.getId())
                 .setGroupId(division.getMemberId().getGroupId())
-                .setCallId(calls.incrementAndGet())
+                .setCallId(callIds.incrementAndGet())
                 .setMessage(proposal)
                 .setType(RaftClientRequest.writeRequestType())
                 .build();
-        return ask(() -> writes.submitClientRequestAsync(request));
+        return submit(() -> writeProtocol.submitClientRequestAsync(request));
     }
 
     /**
@@ -146,7 +146,7 @@ final class LocalRaftServer implements AutoCloseable {
         };
     }
 
-    RaftStats figures() {
+    RaftStats stats() {
         return new RaftStats(division.getMemberId().toString());
     }
 
@@ -164,7 +164,7 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /** Returns the time since each follower's last response; lists no followers if this member is not the leader. */
-    PeerResponses answers() {
+    PeerResponses peerResponses() {
         RoleInfoProto role = roleInfo();
         Map<String, Duration> silence = new HashMap<>();
         for (ServerRpcProto follower : role.getLeaderInfo().getFollowerInfoList()) {
@@ -174,7 +174,7 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /** Returns each member's commit index, as reported in its last response. */
-    Map<String, Long> committed() {
+    Map<String, Long> commitIndexes() {
         return division.getCommitInfos()
                 .stream()
                 .collect(Collectors.toMap(info -> info.getServer().getId().toStringUtf8(),
@@ -196,7 +196,7 @@ final class LocalRaftServer implements AutoCloseable {
      * otherwise wait for a leader's commit index, and until then the state would be that of the latest snapshot, which
      * may lack the other members.
      */
-    void takeAsCommitted(long index) {
+    void restoreCommitIndex(long index) {
         boolean _ = division.getRaftLog().updateCommitIndex(index, currentTerm(), false);
     }
 
@@ -213,8 +213,8 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     LifeCycle.State divisionState() {
-        LifeCycle.State whole = server.getLifeCycleState();
-        return whole.isClosingOrClosed() ? whole : division.getInfo().getLifeCycleState();
+        LifeCycle.State serverState = server.getLifeCycleState();
+        return serverState.isClosingOrClosed() ? serverState : division.getInfo().getLifeCycleState();
     }
 
     /**
@@ -223,14 +223,14 @@ final class LocalRaftServer implements AutoCloseable {
      *
      * @throws IOException almost always, because the peer does not have that group
      */
-    void knock(String peerId) throws IOException {
-        RaftRpcRequestProto addressed = RaftRpcRequestProto.newBuilder()
+    void ping(String peerId) throws IOException {
+        RaftRpcRequestProto header = RaftRpcRequestProto.newBuilder()
                 .setRequestorId(server.getId().toByteString())
                 .setReplyId(RaftPeerId.valueOf(peerId).toByteString())
                 .setRaftGroupId(RaftProtos.RaftGroupIdProto.newBuilder().setId(NO_GROUP.toByteString()))
                 .build();
         RaftProtos.RequestVoteReplyProto _ = server.getServerRpc().requestVote(RaftProtos.RequestVoteRequestProto
-                .newBuilder().setServerRequest(addressed).setPreVote(true).build());
+                .newBuilder().setServerRequest(header).setPreVote(true).build());
     }
 
     /**
@@ -238,16 +238,16 @@ final class LocalRaftServer implements AutoCloseable {
      * but not while a request from a leader is outstanding, and snapshot chunks that it rejects count as outstanding
      * forever.
      */
-    void standIfLeaderless(Duration silence) throws IOException {
-        if (waitsInVain(silence)) {
-            refuseOwnVote(true); // Returns only once Ratis is no longer busy.
-            if (waitsInVain(silence)) {
-                refuseOwnVote(false);
+    void campaignIfLeaderless(Duration silence) throws IOException {
+        if (isElectionTimerStuck(silence)) {
+            requestOwnVote(true); // Returns only once Ratis is no longer busy.
+            if (isElectionTimerStuck(silence)) {
+                requestOwnVote(false);
             }
         }
     }
 
-    private boolean waitsInVain(Duration silence) {
+    private boolean isElectionTimerStuck(Duration silence) {
         FollowerInfoProto follower = roleInfo().getFollowerInfo();
         return follower.getOutstandingOp() > 0
                 && follower.getLeaderInfo().getLastRpcElapsedTimeMs() >= silence.toMillis();
@@ -257,16 +257,16 @@ final class LocalRaftServer implements AutoCloseable {
      * Sends this member a vote request from a candidate with an empty log, which it denies. Unlike a pre-vote, a real
      * request still starts the next term, in which Ratis resets its count of outstanding requests.
      */
-    private void refuseOwnVote(boolean rehearsal) throws IOException {
-        RaftRpcRequestProto toItself = RaftRpcRequestProto.newBuilder()
+    private void requestOwnVote(boolean preVote) throws IOException {
+        RaftRpcRequestProto header = RaftRpcRequestProto.newBuilder()
                 .setRequestorId(server.getId().toByteString())
                 .setReplyId(server.getId().toByteString())
                 .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(division.getMemberId().getGroupId()))
                 .build();
         RaftProtos.RequestVoteReplyProto _ = server.requestVote(RaftProtos.RequestVoteRequestProto.newBuilder()
-                .setServerRequest(toItself)
+                .setServerRequest(header)
                 .setCandidateTerm(currentTerm() + 1)
-                .setPreVote(rehearsal)
+                .setPreVote(preVote)
                 .build());
     }
 
@@ -277,59 +277,59 @@ final class LocalRaftServer implements AutoCloseable {
 
     /** Steps down without naming a successor. */
     CompletableFuture<RaftClientReply> stepDown(Duration timeout) {
-        return ask(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(client, server.getId(),
-                division.getMemberId().getGroupId(), calls.incrementAndGet(), null, timeout.toMillis())));
+        return submit(() -> server.transferLeadershipAsync(new TransferLeadershipRequest(clientId, server.getId(),
+                division.getMemberId().getGroupId(), callIds.incrementAndGet(), null, timeout.toMillis())));
     }
 
-    CompletableFuture<RaftClientReply> transferTo(String peerId, Duration timeout) {
-        return ask(() -> server.transferLeadershipAsync(
-                new TransferLeadershipRequest(client, server.getId(), division.getMemberId().getGroupId(),
-                        calls.incrementAndGet(), RaftPeerId.valueOf(peerId), timeout.toMillis())));
+    CompletableFuture<RaftClientReply> transferLeadership(String peerId, Duration timeout) {
+        return submit(() -> server.transferLeadershipAsync(
+                new TransferLeadershipRequest(clientId, server.getId(), division.getMemberId().getGroupId(),
+                        callIds.incrementAndGet(), RaftPeerId.valueOf(peerId), timeout.toMillis())));
     }
 
-    CompletableFuture<RaftClientReply> add(Voter voter) {
+    CompletableFuture<RaftClientReply> addVoter(Voter voter) {
         SetConfigurationRequest.Arguments arguments = SetConfigurationRequest.Arguments.newBuilder()
-                .setServersInNewConf(List.of(peer(voter)))
+                .setServersInNewConf(List.of(toRaftPeer(voter)))
                 .setMode(SetConfigurationRequest.Mode.ADD)
                 .build();
-        return ask(() -> server.setConfigurationAsync(new SetConfigurationRequest(client, server.getId(),
-                division.getMemberId().getGroupId(), calls.incrementAndGet(), arguments)));
+        return submit(() -> server.setConfigurationAsync(new SetConfigurationRequest(clientId, server.getId(),
+                division.getMemberId().getGroupId(), callIds.incrementAndGet(), arguments)));
     }
 
     /** Removes a voter, provided that the voters are still {@code expected}. */
-    CompletableFuture<RaftClientReply> remove(Set<Voter> present, String peerId) {
-        List<RaftPeer> remaining = present.stream()
+    CompletableFuture<RaftClientReply> removeVoter(Set<Voter> expected, String peerId) {
+        List<RaftPeer> remaining = expected.stream()
                 .filter(voter -> !voter.peerId().equals(peerId))
-                .map(LocalRaftServer::peer)
+                .map(LocalRaftServer::toRaftPeer)
                 .toList();
         SetConfigurationRequest.Arguments arguments = SetConfigurationRequest.Arguments.newBuilder()
-                .setServersInCurrentConf(present.stream().map(LocalRaftServer::peer).toList())
+                .setServersInCurrentConf(expected.stream().map(LocalRaftServer::toRaftPeer).toList())
                 .setServersInNewConf(remaining)
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
                 .build();
-        return ask(() -> server.setConfigurationAsync(new SetConfigurationRequest(client, server.getId(),
-                division.getMemberId().getGroupId(), calls.incrementAndGet(), arguments)));
+        return submit(() -> server.setConfigurationAsync(new SetConfigurationRequest(clientId, server.getId(),
+                division.getMemberId().getGroupId(), callIds.incrementAndGet(), arguments)));
     }
 
-    private static RaftPeer peer(Voter voter) {
+    private static RaftPeer toRaftPeer(Voter voter) {
         return RaftPeer.newBuilder().setId(voter.peerId()).setAddress(voter.address()).build();
     }
 
     /** Makes Ratis fetch the latest snapshot from the state machine and purge the log that it covers. */
     CompletableFuture<RaftClientReply> adoptSnapshot(Duration timeout) {
         long anyGap = 1;
-        return ask(() -> server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(client, server.getId(),
-                division.getMemberId().getGroupId(), calls.incrementAndGet(), timeout.toMillis(), anyGap)));
+        return submit(() -> server.snapshotManagementAsync(SnapshotManagementRequest.newCreate(clientId, server.getId(),
+                division.getMemberId().getGroupId(), callIds.incrementAndGet(), timeout.toMillis(), anyGap)));
     }
 
     /**
      * Waits while Ratis is closing itself. During that time {@link #close} would return immediately, although Ratis is
      * still writing.
      */
-    void awaitOwnEnd(Duration timeout) throws InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
-        while (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED && !deadline.isOver()) {
-            Thread.sleep(OWN_END_POLL);
+    void awaitSelfShutdown(Duration timeout) throws InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
+        while (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED && !deadline.isExpired()) {
+            Thread.sleep(SHUTDOWN_POLL_INTERVAL);
         }
     }
 
@@ -359,16 +359,16 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     private interface Call {
-        CompletableFuture<RaftClientReply> make() throws IOException;
+        CompletableFuture<RaftClientReply> invoke() throws IOException;
     }
 
     /**
      * Ratis reports failures in three ways: by throwing, in the future, and in the reply. Converts a thrown failure
      * into a failed future.
      */
-    private static CompletableFuture<RaftClientReply> ask(Call call) {
+    private static CompletableFuture<RaftClientReply> submit(Call call) {
         try {
-            return call.make();
+            return call.invoke();
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -379,8 +379,8 @@ final class LocalRaftServer implements AutoCloseable {
      * handler. Disables both, because they are the application's decisions.
      */
     private static void keepRatisFromExiting() {
-        Thread.UncaughtExceptionHandler ours = Thread.getDefaultUncaughtExceptionHandler();
+        Thread.UncaughtExceptionHandler originalHandler = Thread.getDefaultUncaughtExceptionHandler();
         ExitUtils.disableSystemExit();
-        Thread.setDefaultUncaughtExceptionHandler(ours);
+        Thread.setDefaultUncaughtExceptionHandler(originalHandler);
     }
 }

@@ -21,17 +21,17 @@ import java.util.stream.Collectors;
  */
 final class PeerConnections implements AutoCloseable {
 
-    private static final Duration PERIOD = Duration.ofSeconds(2);
-    private static final Duration PERIOD_WITHOUT_ANSWER = Duration.ofMillis(250);
+    private static final Duration PING_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(250);
     /** A member that has just started on a busy host may need seconds for its first response. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final LocalRaftServer server;
-    private final Runnable removed;
+    private final Runnable onRemoved;
     /** The keep-alive thread of each peer. */
-    private final Map<String, Thread> keepers = new ConcurrentHashMap<>();
+    private final Map<String, Thread> threads = new ConcurrentHashMap<>();
     /** The {@link System#nanoTime} of each peer's last response, or else of the last connection attempt. */
-    private final Map<String, Long> heard = new ConcurrentHashMap<>();
+    private final Map<String, Long> lastResponseNanos = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
     /**
@@ -39,35 +39,35 @@ final class PeerConnections implements AutoCloseable {
      *
      * @param onRemoved called when a peer reports that this member was removed
      */
-    PeerConnections(LocalRaftServer server, Runnable removed) {
+    PeerConnections(LocalRaftServer server, Runnable onRemoved) {
         this.server = server;
-        this.removed = removed;
+        this.onRemoved = onRemoved;
     }
 
     /**
      * Starts keep-alive for peers that have none yet, because a member that has just joined may become the leader a
      * moment later. Thread-safe; never blocks.
      */
-    void lookAgain() {
-        others().forEach(other -> keepers.computeIfAbsent(other,
-                peer -> Thread.ofVirtual().name("raft-path-to-" + peer).start(() -> keepOpen(peer))));
+    void refresh() {
+        otherVoters().forEach(other -> threads.computeIfAbsent(other,
+                peer -> Thread.ofVirtual().name("raft-path-to-" + peer).start(() -> keepAlive(peer))));
     }
 
-    private Set<String> others() {
+    private Set<String> otherVoters() {
         return server.voters().current().stream().map(Voter::peerId).filter(peer -> !peer.equals(server.peerId()))
                 .collect(Collectors.toSet());
     }
 
-    private void keepOpen(String peer) {
+    private void keepAlive(String peer) {
         try {
-            while (!closed && isWanted(peer)) {
-                Thread.sleep(knock(peer) ? PERIOD : PERIOD_WITHOUT_ANSWER);
+            while (!closed && retainIfMember(peer)) {
+                Thread.sleep(ping(peer) ? PING_INTERVAL : RETRY_DELAY);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            heard.remove(peer);
-            keepers.remove(peer, Thread.currentThread());
+            lastResponseNanos.remove(peer);
+            threads.remove(peer, Thread.currentThread());
         }
     }
 
@@ -76,27 +76,27 @@ final class PeerConnections implements AutoCloseable {
      * snapshot is being installed, Ratis briefly reports fewer members: a thread that exits just as the peers reappear
      * would otherwise be mistaken for a running one.
      */
-    private boolean isWanted(String peer) {
-        return keepers.computeIfPresent(peer, (id, keeper) -> others().contains(id) ? keeper : null) != null;
+    private boolean retainIfMember(String peer) {
+        return threads.computeIfPresent(peer, (id, thread) -> otherVoters().contains(id) ? thread : null) != null;
     }
 
     /** Returns true if the peer responded. The expected response is an error about an unknown group. */
-    private boolean knock(String peer) {
-        long begun = System.nanoTime();
+    private boolean ping(String peer) {
+        long startNanos = System.nanoTime();
         try {
-            server.knock(peer);
+            server.ping(peer);
         } catch (IOException | RuntimeException e) {
-            if (PeerOnlyFilter.saysRemoved(e)) {
-                removed.run();
-            } else if (PeerRpc.isUnanswered(e)) {
-                if (isUseless(peer, begun, e)) {
-                    heard.put(peer, System.nanoTime());
+            if (PeerOnlyFilter.isRemovedError(e)) {
+                onRemoved.run();
+            } else if (PeerRpc.isNoResponse(e)) {
+                if (shouldReconnect(peer, startNanos, e)) {
+                    lastResponseNanos.put(peer, System.nanoTime());
                     server.reconnect(peer, e);
                 }
                 return false;
             }
         }
-        heard.put(peer, System.nanoTime());
+        lastResponseNanos.put(peer, System.nanoTime());
         return true;
     }
 
@@ -104,15 +104,15 @@ final class PeerConnections implements AutoCloseable {
      * True if the connection should be recreated. While this member is the leader, the log appender retries a failed
      * connection attempt itself.
      */
-    private boolean isUseless(String peer, long begun, Exception failure) {
-        return PeerRpc.isUnconnected(failure)
+    private boolean shouldReconnect(String peer, long startNanos, Exception failure) {
+        return PeerRpc.isConnectionFailure(failure)
                 ? server.role() != MemberRole.LEADER
-                : System.nanoTime() - heard.computeIfAbsent(peer, _ -> begun) >= TIMEOUT.toNanos();
+                : System.nanoTime() - lastResponseNanos.computeIfAbsent(peer, _ -> startNanos) >= RESPONSE_TIMEOUT.toNanos();
     }
 
     @Override
     public void close() {
         closed = true;
-        keepers.values().forEach(Thread::interrupt);
+        threads.values().forEach(Thread::interrupt);
     }
 }

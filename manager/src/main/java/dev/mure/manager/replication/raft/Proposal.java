@@ -54,28 +54,28 @@ final class Proposal implements Message {
     }
 
     /** Marks the proposal as handed over to the log; returns false if the term ended first. */
-    boolean handOver() {
+    boolean tryHandOver() {
         return stage.compareAndSet(Stage.QUEUED, Stage.HANDED_OVER);
     }
 
     /** Called by the apply thread once it has applied the batch. */
-    void applied(List<TransactionResult> results, long stateIndex) {
+    void onApplied(List<TransactionResult> results, long stateIndex) {
         finish(Stage.HANDED_OVER, new CommitOutcome.Applied(results, stateIndex));
     }
 
     /** Abandons the proposal: the outcome is dropped if it was never handed over to the log, otherwise unknown. */
     void abandon(String reason, Throwable cause) {
-        if (!finish(Stage.QUEUED, new CommitOutcome.Refused(reason))) {
+        if (!finish(Stage.QUEUED, new CommitOutcome.Dropped(reason))) {
             finish(Stage.HANDED_OVER, new CommitOutcome.Unknown(cause));
         }
     }
 
     private boolean finish(Stage from, CommitOutcome result) {
-        boolean first = stage.compareAndSet(from, Stage.DONE);
-        if (first) {
+        boolean transitioned = stage.compareAndSet(from, Stage.DONE);
+        if (transitioned) {
             onDone.accept(this, result);
         }
-        return first;
+        return transitioned;
     }
 
     @Override

@@ -34,7 +34,7 @@ public final class RaftBootstrap {
      */
     public static RaftMember initialise(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId,
             String nodeId) throws RaftStartException, InterruptedException {
-        return initialise(settings, clusterId, nodeId, RaftEnvironment.real(tls, keys));
+        return initialise(settings, clusterId, nodeId, RaftEnvironment.production(tls, keys));
     }
 
     /**
@@ -46,7 +46,7 @@ public final class RaftBootstrap {
      */
     public static RaftMember join(RaftSettings settings, PeerTls tls, DataKeys keys, String clusterId, UUID groupId,
             String nodeId) throws RaftStartException {
-        return join(settings, clusterId, groupId, nodeId, RaftEnvironment.real(tls, keys));
+        return join(settings, clusterId, groupId, nodeId, RaftEnvironment.production(tls, keys));
     }
 
     /**
@@ -57,14 +57,14 @@ public final class RaftBootstrap {
      *     member cannot start
      */
     public static RaftMember restart(RaftSettings settings, PeerTls tls, DataKeys keys) throws RaftStartException {
-        return restart(settings, RaftEnvironment.real(tls, keys));
+        return restart(settings, RaftEnvironment.production(tls, keys));
     }
 
     static RaftMember initialise(RaftSettings settings, String clusterId, String nodeId, RaftEnvironment environment)
             throws RaftStartException, InterruptedException {
-        RaftIdentity identity = RaftIdentity.fresh(clusterId, UUID.randomUUID(), nodeId);
+        RaftIdentity identity = RaftIdentity.generate(clusterId, UUID.randomUUID(), nodeId);
         RaftPeer self = RaftPeer.newBuilder().setId(identity.peerId()).setAddress(settings.advertisedAddress()).build();
-        RaftMember member = begin(settings, identity, List.of(self), environment);
+        RaftMember member = create(settings, identity, List.of(self), environment);
         try {
             // The membership is recorded only by the first log entry.
             member.feed().awaitLog(0, FIRST_TERM_TIMEOUT);
@@ -80,8 +80,8 @@ public final class RaftBootstrap {
     static RaftMember join(RaftSettings settings, String clusterId, UUID groupId, String nodeId,
             RaftEnvironment environment)
             throws RaftStartException {
-        RaftIdentity identity = RaftIdentity.fresh(clusterId, groupId, nodeId);
-        RaftMember member = begin(settings, identity, List.of(), environment);
+        RaftIdentity identity = RaftIdentity.generate(clusterId, groupId, nodeId);
+        RaftMember member = create(settings, identity, List.of(), environment);
         try {
             identity.commit(settings);
             return member;
@@ -102,57 +102,57 @@ public final class RaftBootstrap {
             // election at that moment would close the server.
             members = VotersFile.members(settings, identity);
         } catch (IOException e) {
-            throw explained(settings, e);
+            throw toStartException(settings, e);
         }
         return start(settings, identity, members, environment);
     }
 
-    private static RaftMember begin(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
+    private static RaftMember create(RaftSettings settings, RaftIdentity identity, List<RaftPeer> initialMembers,
             RaftEnvironment environment) throws RaftStartException {
-        Optional<RaftIdentity> before = RaftIdentity.load(settings);
-        if (before.isPresent()) {
+        Optional<RaftIdentity> existing = RaftIdentity.load(settings);
+        if (existing.isPresent()) {
             throw new RaftStartException(
-                    settings.dataDir() + " belongs to cluster " + before.get().clusterId() + " already");
+                    settings.dataDir() + " belongs to cluster " + existing.get().clusterId() + " already");
         }
         try {
-            RaftIdentity.begin(settings);
+            RaftIdentity.beginCreation(settings);
         } catch (IOException e) {
             throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
         }
-        return start(settings, identity, firstMembers, environment);
+        return start(settings, identity, initialMembers, environment);
     }
 
-    private static RaftMember start(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
+    private static RaftMember start(RaftSettings settings, RaftIdentity identity, List<RaftPeer> initialMembers,
             RaftEnvironment environment) throws RaftStartException {
         try {
-            RaftMember member = new RaftMember(settings, identity, firstMembers, environment);
+            RaftMember member = new RaftMember(settings, identity, initialMembers, environment);
             member.start();
             return member;
         } catch (IOException e) {
-            throw explained(settings, e);
+            throw toStartException(settings, e);
         }
     }
 
     /** Translates a failure into an exception with an actionable message. */
-    private static RaftStartException explained(RaftSettings settings, Throwable failure) {
+    private static RaftStartException toStartException(RaftSettings settings, Throwable failure) {
         Throwable root = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            String text = String.valueOf(cause.getMessage());
-            if (cause instanceof BindException || text.startsWith("bind(")) {
-                return new RaftStartException("can't listen on port " + settings.port() + ": " + text, failure);
+            String message = String.valueOf(cause.getMessage());
+            if (cause instanceof BindException || message.startsWith("bind(")) {
+                return new RaftStartException("can't listen on port " + settings.port() + ": " + message, failure);
             }
-            if (text.contains("already locked")) {
+            if (message.contains("already locked")) {
                 return new RaftStartException(settings.raftDir() + " is in use by another process", failure);
             }
             if (cause instanceof LogDamagedException || cause instanceof ChecksumException
                     || cause instanceof CorruptedFileException) {
-                return new RaftStartException("the log in " + settings.raftDir() + " is damaged (" + text
+                return new RaftStartException("the log in " + settings.raftDir() + " is damaged (" + message
                         + "): nothing was cut off, for it may hold what was acknowledged; bring the file back, or remove this"
                         + " node on another manager, empty " + settings.dataDir() + " and join as a new manager",
                         failure);
             }
             if (cause instanceof SnapshotDamagedException) {
-                return new RaftStartException(text + "; bring the file back, or empty " + settings.dataDir()
+                return new RaftStartException(message + "; bring the file back, or empty " + settings.dataDir()
                         + " and join as a new manager", failure);
             }
             root = cause;

@@ -22,7 +22,7 @@ import org.apache.ratis.grpc.server.GrpcServices;
 record RaftEnvironment(LongSupplier nanoTime, GrpcServices.Customizer services, Consumer<RaftProperties> tuning,
         DataKeys keys, Optional<PeerTls> tls) {
 
-    static RaftEnvironment real(PeerTls tls, DataKeys keys) {
+    static RaftEnvironment production(PeerTls tls, DataKeys keys) {
         return new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(tls.removed()), properties -> {}, keys,
                 Optional.of(tls));
     }

@@ -51,64 +51,64 @@ import org.apache.ratis.server.protocol.TermIndex;
 public final class RaftMember implements AutoCloseable {
 
     /** A live follower responds several times within this time. */
-    private static final Duration ANSWERING = Duration.ofSeconds(1);
+    private static final Duration MAX_PEER_SILENCE = Duration.ofSeconds(1);
     /** Number of maximum election timeouts within which any leader would have made contact. */
-    private static final int SILENT_ELECTIONS = 5;
-    private static final Duration ADMISSION_POLL = Duration.ofMillis(20);
-    private static final String REMOVED =
+    private static final int LEADERLESS_ELECTION_TIMEOUTS = 5;
+    private static final Duration ADMISSION_POLL_INTERVAL = Duration.ofMillis(20);
+    private static final String REMOVED_MESSAGE =
             "the other managers removed this one: to come back it needs an empty data directory";
-    private static final Duration OWN_END = Duration.ofSeconds(5);
+    private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final RaftIdentity identity;
     private final RaftSettings settings;
     private final AtomicBoolean closed = new AtomicBoolean();
-    private final FatalErrorSignal fate = new FatalErrorSignal();
-    private final LongAdder leadersFound = new LongAdder();
+    private final FatalErrorSignal fatalSignal = new FatalErrorSignal();
+    private final LongAdder leaderChanges = new LongAdder();
     private final EntryCodec codec;
     private final StateFeed feed;
-    private final SnapshotDirectory directory;
-    private final SnapshotWriter snapshots;
-    private final AppliedIndexFile applied;
+    private final SnapshotDirectory snapshotDirectory;
+    private final SnapshotWriter snapshotWriter;
+    private final AppliedIndexFile appliedIndex;
     private final LocalRaftServer server;
     private final LeaderTerms leadership;
     private final LeaderWatchdog watchdog;
     private final RaftSupervisor supervisor;
-    private final PeerConnections paths;
+    private final PeerConnections connections;
     private final VoterChanges membership;
-    private final ScheduledExecutorService deadlines =
+    private final ScheduledExecutorService scheduler =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform().name("raft-deadlines").daemon().factory());
 
     /** Creates the member; {@link #start} starts it. */
-    RaftMember(RaftSettings settings, RaftIdentity identity, List<RaftPeer> firstMembers,
+    RaftMember(RaftSettings settings, RaftIdentity identity, List<RaftPeer> initialMembers,
             RaftEnvironment environment)
             throws IOException {
         this.settings = settings;
         this.identity = identity;
         feed = new StateFeed(environment.nanoTime());
         codec = new EntryCodec(new LogCipher(environment.keys()));
-        directory = new SnapshotDirectory(settings.snapshots().retained(), environment.keys());
-        snapshots = new SnapshotWriter(settings.snapshots(), directory, this::adoptSnapshot, this::commitIndex,
+        snapshotDirectory = new SnapshotDirectory(settings.snapshots().retained(), environment.keys());
+        snapshotWriter = new SnapshotWriter(settings.snapshots(), snapshotDirectory, this::adoptSnapshot, this::commitIndex,
                 environment.nanoTime());
         RaftProperties properties = RatisProperties.of(settings);
         environment.tuning().accept(properties);
         Parameters parameters = new Parameters();
-        PeerRpc.use(properties);
+        PeerRpc.configure(properties);
         GrpcConfigKeys.Server.setServicesCustomizer(parameters,
                 new RecipientCheck(identity.peerId(), environment.services()));
         environment.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls.config()));
-        applied = AppliedIndexFile.open(settings, identity);
+        appliedIndex = AppliedIndexFile.open(settings, identity);
         server = LocalRaftServer.build(RaftPeerId.valueOf(identity.peerId()),
-                RaftGroup.valueOf(RaftGroupId.valueOf(identity.groupId()), firstMembers),
-                new ReplicatedState(Applier::apply, codec, environment.keys(), feed, directory, snapshots, fate,
-                        applied.noted(), new Observer()),
+                RaftGroup.valueOf(RaftGroupId.valueOf(identity.groupId()), initialMembers),
+                new ReplicatedState(Applier::apply, codec, environment.keys(), feed, snapshotDirectory, snapshotWriter, fatalSignal,
+                        appliedIndex.recorded(), new Observer()),
                 properties, parameters);
-        Duration tick = settings.electionTimeoutMin().dividedBy(2);
-        leadership = new LeaderTerms(server, this::openTerm, tick);
-        watchdog = new LeaderWatchdog(server, leadership, settings.electionTimeoutMax(), tick, environment.nanoTime());
-        supervisor = new RaftSupervisor(server, feed, applied, fate,
-                settings.electionTimeoutMax().multipliedBy(SILENT_ELECTIONS));
-        paths = new PeerConnections(server, () -> fate.die(FatalReason.Kind.REMOVED, REMOVED));
+        Duration pollInterval = settings.electionTimeoutMin().dividedBy(2);
+        leadership = new LeaderTerms(server, this::openTerm, pollInterval);
+        watchdog = new LeaderWatchdog(server, leadership, settings.electionTimeoutMax(), pollInterval, environment.nanoTime());
+        supervisor = new RaftSupervisor(server, feed, appliedIndex, fatalSignal,
+                settings.electionTimeoutMax().multipliedBy(LEADERLESS_ELECTION_TIMEOUTS));
+        connections = new PeerConnections(server, () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
         membership = new VoterChanges(server);
     }
 
@@ -117,7 +117,7 @@ public final class RaftMember implements AutoCloseable {
         try {
             server.start();
         } catch (IOException e) {
-            Optional<FatalReason> reason = fate.reason();
+            Optional<FatalReason> reason = fatalSignal.reason();
             close();
             if (reason.isPresent()) {
                 throw new RaftStartException(reason.get().message(), e, reason.get().kind().exitCode());
@@ -125,12 +125,12 @@ public final class RaftMember implements AutoCloseable {
             throw e;
         }
         requireSameAddress();
-        server.takeAsCommitted(applied.noted().getIndex());
-        snapshots.start();
+        server.restoreCommitIndex(appliedIndex.recorded().getIndex());
+        snapshotWriter.start();
         leadership.start();
         watchdog.start();
         supervisor.start();
-        paths.lookAgain();
+        connections.refresh();
     }
 
     /**
@@ -138,16 +138,16 @@ public final class RaftMember implements AutoCloseable {
      * under the same id as a configuration change.
      */
     private void requireSameAddress() throws RaftStartException {
-        Optional<String> moved = server.voters()
+        Optional<String> oldAddress = server.voters()
                 .find(peerId())
                 .map(Voter::address)
                 .filter(address -> !address.equals(settings.advertisedAddress()));
-        if (moved.isPresent()) {
-            boolean alone = server.voters().current().size() == 1;
+        if (oldAddress.isPresent()) {
+            boolean isOnlyVoter = server.voters().current().size() == 1;
             close();
-            throw new RaftStartException("this manager, " + peerId() + ", is a member at " + moved.get()
+            throw new RaftStartException("this manager, " + peerId() + ", is a member at " + oldAddress.get()
                     + " and can't move to " + settings.advertisedAddress()
-                    + (alone
+                    + (isOnlyVoter
                             ? " by itself: move it with 'mure manager recover --force-new-cluster --advertise HOST', then"
                                     + " start it"
                             : ": start it with its old address, let it leave ('mure swarm leave'), and join again with the"
@@ -170,13 +170,13 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** True if the cluster was recovered by force from this member, and the state does not record that yet. */
-    public boolean recovered() {
-        return ForcedRecovery.isMarked(settings);
+    public boolean isRecoveryPending() {
+        return ForcedRecovery.hasMarker(settings);
     }
 
     /** True if that recovery gave the member a new address, which the agents do not have yet. */
-    public boolean moved() throws IOException {
-        return ForcedRecovery.isMoved(settings);
+    public boolean hasMoved() throws IOException {
+        return ForcedRecovery.hasMoved(settings);
     }
 
     /**
@@ -184,8 +184,8 @@ public final class RaftMember implements AutoCloseable {
      *
      * @throws IOException if the marker cannot be deleted; the recovery is then reported again after the next start
      */
-    public void recoveryNoted() throws IOException {
-        ForcedRecovery.unmark(settings);
+    public void clearRecoveryMarker() throws IOException {
+        ForcedRecovery.deleteMarker(settings);
     }
 
     /**
@@ -203,13 +203,13 @@ public final class RaftMember implements AutoCloseable {
     /**
      * Returns the number of times that a new leader, including this member, has been seen since the process started.
      */
-    public long leadersFound() {
-        return leadersFound.sum();
+    public long leaderChanges() {
+        return leaderChanges.sum();
     }
 
     /** Returns Ratis' metrics for this member. */
-    public RaftStats figures() {
-        return server.figures();
+    public RaftStats stats() {
+        return server.stats();
     }
 
     /**
@@ -217,8 +217,8 @@ public final class RaftMember implements AutoCloseable {
      *
      * @throws IOException if the directory cannot be read
      */
-    public DiskUsage diskUse() throws IOException {
-        return DiskUsage.look(server.logDirectory(), directory.newest());
+    public DiskUsage diskUsage() throws IOException {
+        return DiskUsage.measure(server.logDirectory(), snapshotDirectory.newest());
     }
 
     /** Returns the log index of this member's last entry, committed or not; -1 if it has none. */
@@ -237,8 +237,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** Adds a listener, and notifies it of a term that is already open. */
-    public void onLeadership(LeadershipListener listener) {
-        leadership.add(listener);
+    public void addLeadershipListener(LeadershipListener listener) {
+        leadership.addListener(listener);
     }
 
     /** Returns the open term; empty if this member is not the leader. */
@@ -280,27 +280,27 @@ public final class RaftMember implements AutoCloseable {
      * @throws MembershipException if the remaining voters would have no quorum; nothing has changed
      * @throws TimeoutException if the change is not complete yet; it may complete later
      */
-    public void release(String peerId, Duration timeout)
+    public void removeVoter(String peerId, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
         if (openTerm().isEmpty()) {
             throw new NotLeaderException("this manager does not lead");
         }
-        membership.release(peerId, ANSWERING, timeout);
+        membership.remove(peerId, MAX_PEER_SILENCE, timeout);
     }
 
     /**
      * Returns the reason why the remaining voters could not continue without the given one, as seen by this member;
      * empty if they could, or if this member is not the leader.
      */
-    public Optional<String> removalObstacle(String peerId) throws InterruptedException {
-        return membership.removalObstacle(peerId, ANSWERING);
+    public Optional<String> checkRemoval(String peerId) throws InterruptedException {
+        return membership.checkRemoval(peerId, MAX_PEER_SILENCE);
     }
 
     /** Waits until this member is a voter; returns false on timeout. */
     public boolean awaitAdmission(Duration timeout) throws InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
-        while (!isVoter(peerId()) && !deadline.isOver()) {
-            Thread.sleep(ADMISSION_POLL);
+        Deadline deadline = Deadline.after(timeout);
+        while (!isVoter(peerId()) && !deadline.isExpired()) {
+            Thread.sleep(ADMISSION_POLL_INTERVAL);
         }
         return isVoter(peerId());
     }
@@ -323,16 +323,16 @@ public final class RaftMember implements AutoCloseable {
         if (openTerm().isEmpty()) {
             return List.of();
         }
-        PeerResponses answers = server.answers();
+        PeerResponses responses = server.peerResponses();
         return voters().stream()
                 .map(Voter::peerId)
-                .filter(peer -> answers.from(peer, within))
+                .filter(peer -> responses.isResponsive(peer, within))
                 .sorted()
                 .toList();
     }
 
     /** Returns the wall time at which this member became the leader, for display; empty if it is not the leader. */
-    public Optional<Instant> leadingSince() {
+    public Optional<Instant> leaderSince() {
         return leadership.openSince();
     }
 
@@ -340,11 +340,11 @@ public final class RaftMember implements AutoCloseable {
      * True if every voter is known to have committed the log up to the given index; always false if this member is not
      * the leader.
      */
-    public boolean allHave(long logIndex) {
+    public boolean isCommittedByAll(long logIndex) {
         if (openTerm().isEmpty()) {
             return false;
         }
-        Map<String, Long> committed = server.committed();
+        Map<String, Long> committed = server.commitIndexes();
         return voters().stream().allMatch(voter -> committed.getOrDefault(voter.peerId(), -1L) >= logIndex);
     }
 
@@ -358,7 +358,7 @@ public final class RaftMember implements AutoCloseable {
         }
         long committed = server.commitIndex();
         Map<String, Long> lag = new HashMap<>();
-        server.committed().forEach((peer, index) -> lag.put(peer, Math.max(0, committed - index)));
+        server.commitIndexes().forEach((peer, index) -> lag.put(peer, Math.max(0, committed - index)));
         return lag;
     }
 
@@ -368,16 +368,16 @@ public final class RaftMember implements AutoCloseable {
      *
      * @return true if this member is no longer the leader
      */
-    public boolean handOver(Duration timeout) throws InterruptedException {
-        return leadership.handOver(settings.electionTimeoutMax(), timeout);
+    public boolean transferLeadership(Duration timeout) throws InterruptedException {
+        return leadership.transferLeadership(settings.electionTimeoutMax(), timeout);
     }
 
     /**
      * Returns a future that completes, on a dedicated thread, when this member cannot continue; the process must then
      * exit with the reason's exit code. {@link #close} never completes it.
      */
-    public CompletableFuture<FatalReason> died() {
-        return fate.died();
+    public CompletableFuture<FatalReason> fatalError() {
+        return fatalSignal.future();
     }
 
     /** Closes the open term, if any, and stops taking part in the cluster. Waits for Ratis' threads to terminate. */
@@ -386,16 +386,16 @@ public final class RaftMember implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
-        fate.retire();
-        awaitOwnEnd();
+        fatalSignal.suppress();
+        awaitSelfShutdown();
         leadership.close();
         watchdog.close();
         supervisor.close();
-        paths.close();
-        snapshots.close();
+        connections.close();
+        snapshotWriter.close();
         server.close();
-        applied.close();
-        deadlines.shutdownNow();
+        appliedIndex.close();
+        scheduler.shutdownNow();
     }
 
     /**
@@ -403,14 +403,14 @@ public final class RaftMember implements AutoCloseable {
      * externally just before that, the apply thread would never terminate: it waits to reach the end of the log, but no
      * longer applies entries.
      */
-    private void awaitOwnEnd() {
-        boolean closesItself = fate.reason().map(FatalReason::kind)
+    private void awaitSelfShutdown() {
+        boolean closesItself = fatalSignal.reason().map(FatalReason::kind)
                 .filter(kind -> kind == FatalReason.Kind.UNSUPPORTED || kind == FatalReason.Kind.APPLY_FAILED
                         || kind == FatalReason.Kind.UNREADABLE)
                 .isPresent();
         if (closesItself) {
             try {
-                server.awaitOwnEnd(OWN_END);
+                server.awaitSelfShutdown(SELF_SHUTDOWN_TIMEOUT);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -418,8 +418,8 @@ public final class RaftMember implements AutoCloseable {
     }
 
     private LeaderTerm openTerm(long number) {
-        return new LeaderTerm(number, settings.commitTimeout(), codec, server::append, deadlines,
-                leadership::lookAgain);
+        return new LeaderTerm(number, settings.commitTimeout(), codec, server::append, scheduler,
+                leadership::wakeUp);
     }
 
     private void adoptSnapshot(Duration timeout) throws InterruptedException, ExecutionException, TimeoutException {
@@ -432,40 +432,40 @@ public final class RaftMember implements AutoCloseable {
     /** Dispatches the state machine's callbacks to the affected components. */
     private final class Observer implements ReplicatedState.Observer {
         @Override
-        public void leadershipChanged() {
-            leadership.lookAgain();
+        public void onLeadershipChanged() {
+            leadership.wakeUp();
         }
 
         @Override
-        public void leaderFound() {
-            leadersFound.increment();
-            leadership.leaderFound();
-            paths.lookAgain();
+        public void onLeaderFound() {
+            leaderChanges.increment();
+            leadership.onLeaderFound();
+            connections.refresh();
         }
 
         @Override
-        public void leadershipLost() {
-            leadership.lost("this manager stopped leading");
+        public void onLeadershipLost() {
+            leadership.onLeadershipLost("this manager stopped leading");
         }
 
         @Override
-        public void applied(TermIndex entry) {
-            applied.applied(entry, server.flushIndex());
+        public void onApplied(TermIndex entry) {
+            appliedIndex.onApplied(entry, server.flushIndex());
         }
 
         @Override
-        public void configured(long term, long index, RaftConfigurationProto configuration) {
+        public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
             VotersFile.write(settings, identity, TermIndex.valueOf(term, index), configuration);
-            paths.lookAgain();
+            connections.refresh();
         }
 
         @Override
-        public void closed() {
-            leadership.lost("this manager stopped");
+        public void onClosed() {
+            leadership.onLeadershipLost("this manager stopped");
             boolean removed = server.voters().logIndex() >= 0 && !isVoter(peerId());
-            fate.die(removed ? FatalReason.Kind.REMOVED : FatalReason.Kind.CLOSED,
+            fatalSignal.raise(removed ? FatalReason.Kind.REMOVED : FatalReason.Kind.CLOSED,
                     removed
-                            ? REMOVED
+                            ? REMOVED_MESSAGE
                             : "Ratis has closed its server. If it does so again, look on another manager whether this one was removed");
         }
     }

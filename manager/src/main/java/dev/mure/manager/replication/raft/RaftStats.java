@@ -17,7 +17,7 @@ import org.apache.ratis.thirdparty.com.codahale.metrics.Timer;
  */
 public final class RaftStats {
 
-    private static final double NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * A latency summary. All but the count cover the last few minutes and are in seconds.
@@ -27,22 +27,22 @@ public final class RaftStats {
      * @param p99 the 99th percentile
      * @param max the maximum
      */
-    public record Durations(long count, double median, double p99, double longest) {
+    public record Durations(long count, double median, double p99, double max) {
 
         static final Durations NONE = new Durations(0, 0, 0, 0);
 
         private static Durations of(Timer timer) {
-            Snapshot lately = timer.getSnapshot();
-            return new Durations(timer.getCount(), lately.getMedian() / NANOS, lately.get99thPercentile() / NANOS,
-                    lately.getMax() / NANOS);
+            Snapshot recent = timer.getSnapshot();
+            return new Durations(timer.getCount(), recent.getMedian() / NANOS_PER_SECOND, recent.get99thPercentile() / NANOS_PER_SECOND,
+                    recent.getMax() / NANOS_PER_SECOND);
         }
     }
 
-    private final String member;
+    private final String memberId;
 
     /** Creates the stats of the member with the given Ratis member id. */
-    RaftStats(String member) {
-        this.member = member;
+    RaftStats(String memberId) {
+        this.memberId = memberId;
     }
 
     /** Returns the number of elections in which the member was a candidate, whether it won or not. */
@@ -80,11 +80,11 @@ public final class RaftStats {
     }
 
     private Optional<RatisMetricRegistry> registry(String component) {
-        MetricRegistries all = MetricRegistries.global();
-        return all.getMetricRegistryInfos()
+        MetricRegistries registries = MetricRegistries.global();
+        return registries.getMetricRegistryInfos()
                 .stream()
-                .filter(info -> info.getPrefix().equals(member) && info.getMetricsComponentName().equals(component))
+                .filter(info -> info.getPrefix().equals(memberId) && info.getMetricsComponentName().equals(component))
                 .findAny()
-                .flatMap(all::get);
+                .flatMap(registries::get);
     }
 }

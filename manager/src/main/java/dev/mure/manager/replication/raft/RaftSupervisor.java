@@ -16,30 +16,30 @@ import org.slf4j.LoggerFactory;
 final class RaftSupervisor implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(RaftSupervisor.class);
-    private static final Duration TICK = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     /** Counted in checks rather than in time, so that a suspended host is not mistaken for a stuck member. */
-    private static final int STUCK_AFTER = 60;
+    private static final int MAX_CHECKS_WITHOUT_PROGRESS = 60;
 
     private final LocalRaftServer server;
     private final StateFeed feed;
-    private final AppliedIndexFile mark;
-    private final FatalErrorSignal fate;
-    private final Duration silence;
+    private final AppliedIndexFile appliedIndex;
+    private final FatalErrorSignal fatalSignal;
+    private final Duration leaderlessTimeout;
     private final Thread thread;
     private long lastApplied = Long.MIN_VALUE;
-    private int looksWithoutProgress;
+    private int checksWithoutProgress;
 
     /**
      * Creates the supervisor; {@link #start} starts it.
      *
      * @param leaderlessTimeout the time without contact from any leader after which this member must start an election
      */
-    RaftSupervisor(LocalRaftServer server, StateFeed feed, AppliedIndexFile mark, FatalErrorSignal fate, Duration silence) {
+    RaftSupervisor(LocalRaftServer server, StateFeed feed, AppliedIndexFile appliedIndex, FatalErrorSignal fatalSignal, Duration leaderlessTimeout) {
         this.server = server;
         this.feed = feed;
-        this.mark = mark;
-        this.fate = fate;
-        this.silence = silence;
+        this.appliedIndex = appliedIndex;
+        this.fatalSignal = fatalSignal;
+        this.leaderlessTimeout = leaderlessTimeout;
         thread = Thread.ofPlatform().name("raft-supervisor").daemon().unstarted(this::watch);
     }
 
@@ -50,7 +50,7 @@ final class RaftSupervisor implements AutoCloseable {
     private void watch() {
         try {
             while (true) {
-                Thread.sleep(TICK);
+                Thread.sleep(POLL_INTERVAL);
                 check();
             }
         } catch (InterruptedException e) {
@@ -61,21 +61,21 @@ final class RaftSupervisor implements AutoCloseable {
     private void check() {
         LifeCycle.State state = server.divisionState();
         if (state.isClosingOrClosed() || state == LifeCycle.State.EXCEPTION) {
-            fate.die(FatalReason.Kind.CLOSED, "Ratis has closed its server (" + state + ")");
+            fatalSignal.raise(FatalReason.Kind.CLOSED, "Ratis has closed its server (" + state + ")");
         }
-        mark.flushed(server.flushIndex());
+        appliedIndex.onFlushed(server.flushIndex());
         try {
-            server.standIfLeaderless(silence);
+            server.campaignIfLeaderless(leaderlessTimeout);
         } catch (IOException | RuntimeException e) { // Retried at the next check; the remaining checks still run.
             log.debug("Ratis does not run yet, or not any more", e);
         }
         long applied = feed.logIndex();
-        looksWithoutProgress = applied != lastApplied || applied >= server.commitIndex() ? 0 : looksWithoutProgress + 1;
+        checksWithoutProgress = applied != lastApplied || applied >= server.commitIndex() ? 0 : checksWithoutProgress + 1;
         lastApplied = applied;
-        if (looksWithoutProgress >= STUCK_AFTER) {
-            fate.die(FatalReason.Kind.STUCK,
+        if (checksWithoutProgress >= MAX_CHECKS_WITHOUT_PROGRESS) {
+            fatalSignal.raise(FatalReason.Kind.STUCK,
                     "log index " + server.commitIndex() + " is committed, but nothing was applied after "
-                            + applied + " for " + TICK.multipliedBy(STUCK_AFTER).toSeconds() + " s");
+                            + applied + " for " + POLL_INTERVAL.multipliedBy(MAX_CHECKS_WITHOUT_PROGRESS).toSeconds() + " s");
         }
     }
 

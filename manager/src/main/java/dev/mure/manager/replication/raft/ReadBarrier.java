@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReadBarrier {
 
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     private final String self;
     private final Supplier<Optional<LeaderTerm>> openTerm;
@@ -38,7 +38,7 @@ public final class ReadBarrier {
     private final TermProbe probe;
     private final Duration roundTimeout;
     private final ReentrantLock lock = new ReentrantLock();
-    private @Nullable CompletableFuture<Long> next;
+    private @Nullable CompletableFuture<Long> nextRound;
     private boolean running;
 
     /**
@@ -69,8 +69,8 @@ public final class ReadBarrier {
         try {
             return joinRound().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof NotLeaderException lost
-                    ? lost
+            throw e.getCause() instanceof NotLeaderException notLeader
+                    ? notLeader
                     : new NotLeaderException("leadership is in doubt: " + e);
         } catch (TimeoutException e) {
             throw new TimeoutException("no majority of the managers confirmed the leader within " + timeout);
@@ -80,10 +80,10 @@ public final class ReadBarrier {
     private CompletableFuture<Long> joinRound() {
         lock.lock();
         try {
-            CompletableFuture<Long> round = next;
+            CompletableFuture<Long> round = nextRound;
             if (round == null) {
                 round = new CompletableFuture<>();
-                next = round;
+                nextRound = round;
             }
             if (!running) {
                 running = true;
@@ -108,10 +108,10 @@ public final class ReadBarrier {
     private Optional<CompletableFuture<Long>> takeRound() {
         lock.lock();
         try {
-            Optional<CompletableFuture<Long>> taken = Optional.ofNullable(next);
-            next = null;
-            running = taken.isPresent();
-            return taken;
+            Optional<CompletableFuture<Long>> round = Optional.ofNullable(nextRound);
+            nextRound = null;
+            running = round.isPresent();
+            return round;
         } finally {
             lock.unlock();
         }
@@ -119,46 +119,46 @@ public final class ReadBarrier {
 
     private long confirm() throws NotLeaderException, InterruptedException {
         LeaderTerm term = openTerm.get().orElseThrow(() -> new NotLeaderException("this manager does not lead"));
-        Deadline deadline = Deadline.in(roundTimeout);
+        Deadline deadline = Deadline.after(roundTimeout);
         while (true) {
-            Voters asked = voters.get();
+            Voters queried = voters.get();
             long index = commitIndex.getAsLong();
-            confirm(term, asked, deadline);
+            confirm(term, queried, deadline);
             if (!term.isOpen()) {
                 throw new NotLeaderException("term " + term.number() + " is over");
             }
             // The voters rarely change during a round; if they did, repeat it.
-            if (voters.get().equals(asked)) {
+            if (voters.get().equals(queried)) {
                 return index;
             }
         }
     }
 
-    private record Answer(String peerId, OptionalLong term) {}
+    private record ProbeResponse(String peerId, OptionalLong term) {}
 
-    private void confirm(LeaderTerm term, Voters asked, Deadline deadline)
+    private void confirm(LeaderTerm term, Voters queried, Deadline deadline)
             throws NotLeaderException, InterruptedException {
         Set<String> confirmed = new HashSet<>(Set.of(self));
-        if (asked.majority(confirmed::contains)) {
+        if (queried.hasMajority(confirmed::contains)) {
             return;
         }
-        LinkedBlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
-        Set<Voter> all = asked.all();
-        all.stream().filter(voter -> !voter.peerId().equals(self)).forEach(voter -> ask(voter.peerId(), answers));
-        int due = (int) all.stream().filter(voter -> !voter.peerId().equals(self)).count();
-        while (!asked.majority(confirmed::contains)) {
-            Answer answer = due == 0 ? null : next(answers, term, deadline);
-            if (answer == null) {
+        LinkedBlockingQueue<ProbeResponse> responses = new LinkedBlockingQueue<>();
+        Set<Voter> all = queried.all();
+        all.stream().filter(voter -> !voter.peerId().equals(self)).forEach(voter -> sendProbe(voter.peerId(), responses));
+        int outstanding = (int) all.stream().filter(voter -> !voter.peerId().equals(self)).count();
+        while (!queried.hasMajority(confirmed::contains)) {
+            ProbeResponse response = outstanding == 0 ? null : awaitResponse(responses, term, deadline);
+            if (response == null) {
                 throw new NotLeaderException("no majority of the managers answered within " + roundTimeout);
             }
-            due--;
-            if (answer.term().isPresent()) {
-                if (answer.term().getAsLong() > term.number()) {
-                    String reason = answer.peerId() + " is at term " + answer.term().getAsLong();
+            outstanding--;
+            if (response.term().isPresent()) {
+                if (response.term().getAsLong() > term.number()) {
+                    String reason = response.peerId() + " is at term " + response.term().getAsLong();
                     term.close(reason);
                     throw new NotLeaderException(reason);
                 }
-                confirmed.add(answer.peerId());
+                confirmed.add(response.peerId());
             }
         }
     }
@@ -166,21 +166,21 @@ public final class ReadBarrier {
     /**
      * Returns the next response; null if the deadline has passed, or the term has ended so that no response can help.
      */
-    private static @Nullable Answer next(LinkedBlockingQueue<Answer> answers, LeaderTerm term, Deadline deadline)
+    private static @Nullable ProbeResponse awaitResponse(LinkedBlockingQueue<ProbeResponse> responses, LeaderTerm term, Deadline deadline)
             throws InterruptedException {
-        Answer answer = null;
-        while (answer == null && !deadline.isOver() && term.isOpen()) {
-            answer = answers.poll(deadline.left(LOOK).toNanos(), TimeUnit.NANOSECONDS);
+        ProbeResponse response = null;
+        while (response == null && !deadline.isExpired() && term.isOpen()) {
+            response = responses.poll(deadline.remaining(POLL_INTERVAL).toNanos(), TimeUnit.NANOSECONDS);
         }
-        return answer;
+        return response;
     }
 
-    private void ask(String peerId, LinkedBlockingQueue<Answer> answers) {
+    private void sendProbe(String peerId, LinkedBlockingQueue<ProbeResponse> responses) {
         Thread.ofVirtual().name("raft-term-probe").start(() -> {
             try {
-                answers.add(new Answer(peerId, OptionalLong.of(probe.termOf(peerId, roundTimeout))));
+                responses.add(new ProbeResponse(peerId, OptionalLong.of(probe.termOf(peerId, roundTimeout))));
             } catch (IOException | RuntimeException e) {
-                answers.add(new Answer(peerId, OptionalLong.empty()));
+                responses.add(new ProbeResponse(peerId, OptionalLong.empty()));
             }
         });
     }

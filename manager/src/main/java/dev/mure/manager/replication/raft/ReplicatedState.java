@@ -68,62 +68,62 @@ final class ReplicatedState extends BaseStateMachine {
      */
     interface Observer {
         /** Called when the leader, term or membership may have changed. */
-        void leadershipChanged();
+        void onLeadershipChanged();
 
         /** Called when this member learns of a new leader. */
-        void leaderFound();
+        void onLeaderFound();
 
         /** Called when this member has lost leadership. */
-        void leadershipLost();
+        void onLeadershipLost();
 
         /** Called when an entry, or a snapshot up to that entry, has been applied. */
-        void applied(TermIndex entry);
+        void onApplied(TermIndex entry);
 
         /** Called when a membership configuration has been committed. */
-        void configured(long term, long index, RaftConfigurationProto configuration);
+        void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration);
 
         /** Called when Ratis has closed the server, for any reason. */
-        void closed();
+        void onClosed();
     }
 
     /** Applies a batch to the state: {@link Applier#apply}, except in tests of apply failures. */
-    interface Rules {
+    interface BatchApplier {
         ApplyResult apply(ClusterState state, Batch batch, long entryTerm);
     }
 
-    private static final String WAY_OUT = "bring the file of data keys and the log back, or remove this node on another"
+    private static final String REMEDY = "bring the file of data keys and the log back, or remove this node on another"
             + " manager, empty its data directory and join as a new manager";
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
     /** Shorter than the leader's timeout for the response to a snapshot. */
     private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(20);
 
-    private final Rules rules;
+    private final BatchApplier applier;
     private final EntryCodec codec;
     private final DataKeys keys;
     private final StateFeed feed;
     private final SnapshotDirectory snapshots;
     private final SnapshotWriter writer;
-    private final FatalErrorSignal fate;
+    private final FatalErrorSignal fatalSignal;
     private final TermIndex appliedBefore;
     private final Observer observer;
     /** Held from the moment an incoming snapshot replaces the directory until the snapshot is loaded. */
-    private final Semaphore replacing = new Semaphore(1);
+    private final Semaphore installPermit = new Semaphore(1);
 
     /**
      * Creates the state machine, which Ratis initializes later.
      *
      * @param appliedBefore the last entry that this member is known to have flushed and applied
      */
-    ReplicatedState(Rules rules, EntryCodec codec, DataKeys keys, StateFeed feed, SnapshotDirectory snapshots,
-            SnapshotWriter writer, FatalErrorSignal fate, TermIndex appliedBefore, Observer observer) {
-        this.rules = rules;
+    ReplicatedState(BatchApplier applier, EntryCodec codec, DataKeys keys, StateFeed feed, SnapshotDirectory snapshots,
+            SnapshotWriter writer, FatalErrorSignal fatalSignal, TermIndex appliedBefore, Observer observer) {
+        this.applier = applier;
         this.codec = codec;
         this.keys = keys;
         this.feed = feed;
         this.snapshots = snapshots;
         this.writer = writer;
-        this.fate = fate;
+        this.fatalSignal = fatalSignal;
         this.appliedBefore = appliedBefore;
         this.observer = observer;
     }
@@ -133,7 +133,7 @@ final class ReplicatedState extends BaseStateMachine {
         super.initialize(server, groupId, storage);
         getLifeCycle().transition(LifeCycle.State.STARTING);
         snapshots.init(storage);
-        Optional<SnapshotDirectory.Found> newest = snapshots.rescan();
+        Optional<SnapshotDirectory.StoredSnapshot> newest = snapshots.rescan();
         if (newest.isPresent()) {
             restore(newest.get());
         }
@@ -148,9 +148,9 @@ final class ReplicatedState extends BaseStateMachine {
      */
     @Override
     public void pause() {
-        requireRoomInLog();
+        requireInstallable();
         awaitLoaded();
-        snapshots.suspend();
+        snapshots.invalidatePendingWrites();
         if (getLifeCycle().compareAndTransition(LifeCycle.State.RUNNING, LifeCycle.State.PAUSING)) {
             getLifeCycle().transition(LifeCycle.State.PAUSED);
         }
@@ -161,16 +161,16 @@ final class ReplicatedState extends BaseStateMachine {
      * Rejects an incoming snapshot that conflicts with the log by throwing, because Ratis has no hook for that. The
      * leader then resends its snapshot, unless it learns meanwhile that no entries are missing.
      */
-    private void requireRoomInLog() {
+    private void requireInstallable() {
         try {
-            Path arrivals = arrivals();
-            Optional<String> objection = SnapshotDirectory.arrived(arrivals)
-                    .flatMap(new LogOverlap(division())::objectionTo);
-            if (objection.isPresent()) {
-                DurableFiles.deleteTree(arrivals);
-                RuntimeException refusal = new IllegalStateException("a snapshot is not taken: " + objection.get());
-                refusal.setStackTrace(new StackTraceElement[0]); // Expected, but Ratis logs it as an error.
-                throw refusal;
+            Path incomingDir = incomingDir();
+            Optional<String> conflict = SnapshotDirectory.findReceived(incomingDir)
+                    .flatMap(new LogOverlap(division())::findConflict);
+            if (conflict.isPresent()) {
+                DurableFiles.deleteTree(incomingDir);
+                RuntimeException rejection = new IllegalStateException("a snapshot is not taken: " + conflict.get());
+                rejection.setStackTrace(new StackTraceElement[0]); // Expected, but Ratis logs it as an error.
+                throw rejection;
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -183,7 +183,7 @@ final class ReplicatedState extends BaseStateMachine {
      */
     private void awaitLoaded() {
         try {
-            if (!replacing.tryAcquire(LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!installPermit.tryAcquire(LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 log.warn("The leader's last snapshot was not loaded within {} s; taking the next",
                         LOAD_TIMEOUT.toSeconds());
             }
@@ -192,16 +192,16 @@ final class ReplicatedState extends BaseStateMachine {
         }
     }
 
-    private void loaded() {
+    private void releaseInstallPermit() {
         // Leave exactly one permit, even after a failed installation or a wait that timed out.
-        replacing.drainPermits();
-        replacing.release();
+        installPermit.drainPermits();
+        installPermit.release();
     }
 
     /** Ratis does not sync a received snapshot to disk, yet drops the log that the snapshot replaces. */
     private void forceIncomingSnapshot() {
         try {
-            DurableFiles.forceTree(arrivals());
+            DurableFiles.forceTree(incomingDir());
         } catch (IOException e) {
             log.warn("The incoming snapshot may not survive a power loss: {}", e.toString());
         }
@@ -211,23 +211,23 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void reinitialize() throws IOException {
         try {
-            SnapshotDirectory.Found installed = snapshots.rescan()
+            SnapshotDirectory.StoredSnapshot installed = snapshots.rescan()
                     .orElseThrow(() -> new IOException("a snapshot was installed and is not there"));
             DurableFiles.force(groupDir());
             restore(installed);
-            observer.applied(installed.position());
+            observer.onApplied(installed.position());
             getLifeCycle().transition(LifeCycle.State.STARTING);
             getLifeCycle().transition(LifeCycle.State.RUNNING);
             log.info("Went on from the leader's snapshot at {}", installed.position());
-            loaded();
+            releaseInstallPermit();
         } catch (IOException e) {
-            fate.die(FatalReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());
+            fatalSignal.raise(FatalReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());
             throw e;
         }
     }
 
     /** Returns the directory in which Ratis stores incoming snapshots, one subdirectory each. */
-    private Path arrivals() throws IOException {
+    private Path incomingDir() throws IOException {
         return groupDir().resolve("tmp");
     }
 
@@ -239,17 +239,17 @@ final class ReplicatedState extends BaseStateMachine {
         return getServer().join().getDivision(getGroupId());
     }
 
-    private void restore(SnapshotDirectory.Found snapshot) throws IOException {
+    private void restore(SnapshotDirectory.StoredSnapshot snapshot) throws IOException {
         try {
             ClusterState state = snapshots.read(snapshot);
             setLastAppliedTermIndex(snapshot.position());
-            feed.restored(state, snapshot.position().getIndex());
-            writer.restored();
+            feed.onRestored(state, snapshot.position().getIndex());
+            writer.onRestored();
         } catch (UnsupportedEntryException e) {
-            fate.die(FatalReason.Kind.UNSUPPORTED, snapshot.file() + ": " + e.getMessage());
+            fatalSignal.raise(FatalReason.Kind.UNSUPPORTED, snapshot.file() + ": " + e.getMessage());
             throw new IOException(e.getMessage(), e);
         } catch (KeyMissingException e) {
-            fate.die(FatalReason.Kind.UNREADABLE, snapshot.file() + ": " + e.getMessage() + ": " + WAY_OUT);
+            fatalSignal.raise(FatalReason.Kind.UNREADABLE, snapshot.file() + ": " + e.getMessage() + ": " + REMEDY);
             throw e;
         }
     }
@@ -273,29 +273,29 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext context) {
         LogEntryProto entry = context.getLogEntry();
-        Optional<Proposal> own = Optional.ofNullable((Proposal) context.getStateMachineContext());
-        ApplyResult applied = apply(entry, own);
+        Optional<Proposal> localProposal = Optional.ofNullable((Proposal) context.getStateMachineContext());
+        ApplyResult applied = apply(entry, localProposal);
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-        observer.applied(TermIndex.valueOf(entry));
-        feed.applied(applied.state(), applied.delta(), entry.getIndex(), own.isPresent());
-        writer.applied(applied.state(), TermIndex.valueOf(entry), entry.getSerializedSize());
-        own.ifPresent(proposal -> proposal.applied(applied.results(), applied.state().index()));
+        observer.onApplied(TermIndex.valueOf(entry));
+        feed.onApplied(applied.state(), applied.delta(), entry.getIndex(), localProposal.isPresent());
+        writer.onApplied(applied.state(), TermIndex.valueOf(entry), entry.getSerializedSize());
+        localProposal.ifPresent(proposal -> proposal.onApplied(applied.results(), applied.state().index()));
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
-    private ApplyResult apply(LogEntryProto entry, Optional<Proposal> own) {
+    private ApplyResult apply(LogEntryProto entry, Optional<Proposal> localProposal) {
         ClusterState before = feed.current();
         Batch batch;
         try {
-            batch = own.isPresent()
-                    ? own.get().batch()
+            batch = localProposal.isPresent()
+                    ? localProposal.get().batch()
                     : codec.decode(entry.getStateMachineLogEntry().getLogData());
         } catch (UnsupportedEntryException e) {
-            throw stop(entry, e);
+            throw failUnsupported(entry, e);
         } catch (KeyMissingException | IntegrityException e) {
             // Other members may be able to read the entry, so it must not be skipped.
-            fate.die(FatalReason.Kind.UNREADABLE,
-                    "log entry " + entry.getIndex() + ": " + e.getMessage() + ": " + WAY_OUT);
+            fatalSignal.raise(FatalReason.Kind.UNREADABLE,
+                    "log entry " + entry.getIndex() + ": " + e.getMessage() + ": " + REMEDY);
             throw new UncheckedIOException(e);
         } catch (InvalidProtocolBufferException e) {
             log.error("Entry {} is no batch and is passed over: {}", entry.getIndex(), e.getMessage());
@@ -303,9 +303,9 @@ final class ReplicatedState extends BaseStateMachine {
         }
         ApplyResult applied;
         try {
-            applied = rules.apply(before, batch, entry.getTerm());
+            applied = applier.apply(before, batch, entry.getTerm());
         } catch (UnsupportedEntryException e) {
-            throw stop(entry, e);
+            throw failUnsupported(entry, e);
         } catch (RuntimeException e) {
             // The failure is the same on every member, so reject the batch and keep the cluster running.
             log.error("Entry {} can't be applied and is rejected", entry.getIndex(), e);
@@ -313,22 +313,22 @@ final class ReplicatedState extends BaseStateMachine {
             return new ApplyResult(before, StateDelta.NONE, Collections.nCopies(batch.getTransactionsCount(), rejected));
         } catch (Error e) {
             // Running out of memory is local to this member: continuing would make its state diverge from the others.
-            fate.die(FatalReason.Kind.APPLY_FAILED, "entry " + entry.getIndex() + " could not be applied: " + e);
+            fatalSignal.raise(FatalReason.Kind.APPLY_FAILED, "entry " + entry.getIndex() + " could not be applied: " + e);
             throw e;
         }
-        adoptKeys(entry, batch, applied);
+        storeNewKeys(entry, batch, applied);
         return applied;
     }
 
     /** Stores the data keys that an entry introduces, because the next entries may be encrypted with them. */
-    private void adoptKeys(LogEntryProto entry, Batch batch, ApplyResult applied) {
-        List<DataKey> begun = IntroducedKeys.of(batch, applied.results());
-        if (!begun.isEmpty()) {
+    private void storeNewKeys(LogEntryProto entry, Batch batch, ApplyResult applied) {
+        List<DataKey> introduced = IntroducedKeys.of(batch, applied.results());
+        if (!introduced.isEmpty()) {
             try {
-                keys.add(begun, lockOf(applied.state()));
-                writer.want();
+                keys.add(introduced, lockOf(applied.state()));
+                writer.requestSnapshot();
             } catch (IOException e) {
-                fate.die(FatalReason.Kind.LOG_FAILED,
+                fatalSignal.raise(FatalReason.Kind.LOG_FAILED,
                         "the data key of log entry " + entry.getIndex() + " can't be kept: " + e.getMessage());
                 throw new UncheckedIOException(e);
             }
@@ -336,15 +336,15 @@ final class ReplicatedState extends BaseStateMachine {
     }
 
     private static KeyLock lockOf(ClusterState state) {
-        return new KeyLock(state.cluster().flatMap(cluster -> UnlockKey.in(cluster.getEncryption())), state.index());
+        return new KeyLock(state.cluster().flatMap(cluster -> UnlockKey.from(cluster.getEncryption())), state.index());
     }
 
     /**
      * Raises a fatal error and returns the exception that closes the server: this member must neither skip an
      * unsupported entry nor vote for it.
      */
-    private UnsupportedEntryException stop(LogEntryProto entry, UnsupportedEntryException cause) {
-        fate.die(FatalReason.Kind.UNSUPPORTED, "log entry " + entry.getIndex() + ": " + cause.getMessage());
+    private UnsupportedEntryException failUnsupported(LogEntryProto entry, UnsupportedEntryException cause) {
+        fatalSignal.raise(FatalReason.Kind.UNSUPPORTED, "log entry " + entry.getIndex() + ": " + cause.getMessage());
         return cause;
     }
 
@@ -352,37 +352,37 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
         super.notifyTermIndexUpdated(term, index);
-        observer.applied(TermIndex.valueOf(term, index));
-        feed.passed(index);
+        observer.onApplied(TermIndex.valueOf(term, index));
+        feed.onInternalEntry(index);
     }
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
-        observer.configured(term, index, configuration);
-        observer.leadershipChanged();
+        observer.onConfigurationChanged(term, index, configuration);
+        observer.onLeadershipChanged();
     }
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId member, RaftPeerId leader) {
-        observer.leaderFound();
+        observer.onLeaderFound();
     }
 
     @Override
     public void notifyLeaderReady() {
-        observer.leadershipChanged();
+        observer.onLeadershipChanged();
     }
 
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pending) {
-        observer.leadershipLost();
+        observer.onLeadershipLost();
     }
 
     /** After a log failure Ratis accepts no more entries, but still reports itself as healthy. */
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
         // Report the root cause: the failing Ratis task may only repeat that an earlier one failed.
-        fate.die(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
-        observer.leadershipLost();
+        fatalSignal.raise(FatalReason.Kind.LOG_FAILED, "the log can't be written: " + Throwables.getRootCause(cause));
+        observer.onLeadershipLost();
     }
 
     /** Only adopts a snapshot that the writer has finished; writing one here would block the apply thread. */
@@ -415,7 +415,7 @@ final class ReplicatedState extends BaseStateMachine {
     @Override
     public void close() {
         getLifeCycle().checkStateAndClose();
-        loaded();
-        observer.closed();
+        releaseInstallPermit();
+        observer.onClosed();
     }
 }

@@ -27,7 +27,7 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 public final class RestoredMember {
 
     /** Position of the snapshot; the log starts after it. */
-    private static final TermIndex FIRST = TermIndex.valueOf(1, 1);
+    private static final TermIndex SNAPSHOT_POSITION = TermIndex.valueOf(1, 1);
 
     private RestoredMember() {}
 
@@ -44,10 +44,10 @@ public final class RestoredMember {
         if (RaftIdentity.load(settings).isPresent()) {
             throw new RaftStartException(settings.dataDir() + " belongs to a cluster already");
         }
-        RaftIdentity identity = RaftIdentity.fresh(clusterId, UUID.randomUUID(), nodeId);
+        RaftIdentity identity = RaftIdentity.generate(clusterId, UUID.randomUUID(), nodeId);
         RaftProperties properties = RatisProperties.of(settings);
         try {
-            RaftIdentity.begin(settings);
+            RaftIdentity.beginCreation(settings);
             try (RaftStorage storage = RaftStorage.newBuilder()
                     .setDirectory(identity.groupDir(settings).toFile())
                     .setOption(RaftStorage.StartupOption.RECOVER)
@@ -70,10 +70,10 @@ public final class RestoredMember {
         Files.createDirectories(storage.getStorageDir().getStateMachineDir().toPath());
         SnapshotDirectory snapshots = new SnapshotDirectory(settings.snapshots().retained(), keys);
         snapshots.init(storage);
-        boolean _ = snapshots.write(state, FIRST);
+        boolean _ = snapshots.write(state, SNAPSHOT_POSITION);
         storage.getMetadataFile()
-                .persist(RaftStorageMetadata.valueOf(FIRST.getTerm(), RaftPeerId.valueOf(identity.peerId())));
+                .persist(RaftStorageMetadata.valueOf(SNAPSHOT_POSITION.getTerm(), RaftPeerId.valueOf(identity.peerId())));
         DurableFiles.write(current.resolve("raft-meta.conf"),
-                ForcedRecovery.alone(FIRST, identity.peerId(), settings.advertisedAddress()).toByteArray());
+                ForcedRecovery.singleMemberConfiguration(SNAPSHOT_POSITION, identity.peerId(), settings.advertisedAddress()).toByteArray());
     }
 }

@@ -23,12 +23,12 @@ final class SnapshotWriter implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(SnapshotWriter.class);
     private static final Duration ADOPTION_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(10);
-    private static final Duration END_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
     /** A member under load always lags by the entries in flight, and by Ratis' internal entries. */
-    private static final int USUAL_LAG = 16;
+    private static final int NORMAL_LAG = 16;
     /** Delay after a start that replayed much of the log: elections and the first decisions need the CPU more. */
-    private static final Duration CALM_AFTER_START = Duration.ofSeconds(10);
+    private static final Duration STARTUP_DELAY = Duration.ofSeconds(10);
 
     private record Capture(ClusterState state, TermIndex position) {}
 
@@ -43,15 +43,15 @@ final class SnapshotWriter implements AutoCloseable {
     private final LongSupplier commitIndex;
     private final LongSupplier nanoTime;
     /** Accepts a state only while the writer is waiting for one. */
-    private final SynchronousQueue<Capture> handOver = new SynchronousQueue<>();
+    private final SynchronousQueue<Capture> handoff = new SynchronousQueue<>();
     private final Thread thread;
     private long entries;
     private long bytes;
-    private volatile long newestBytes;
-    private long lastNanos;
-    private boolean wanted;
+    private volatile long latestSnapshotBytes;
+    private long lastSnapshotNanos;
+    private boolean requested;
     private boolean caughtUpOnce;
-    private long calmUntilNanos;
+    private long delayedUntilNanos;
 
     /**
      * Creates the writer; {@link #start} starts it.
@@ -65,8 +65,8 @@ final class SnapshotWriter implements AutoCloseable {
         this.adoption = adoption;
         this.commitIndex = commitIndex;
         this.nanoTime = nanoTime;
-        lastNanos = nanoTime.getAsLong();
-        calmUntilNanos = lastNanos;
+        lastSnapshotNanos = nanoTime.getAsLong();
+        delayedUntilNanos = lastSnapshotNanos;
         thread = Thread.ofPlatform().name("raft-snapshot").daemon().unstarted(this::write);
     }
 
@@ -75,49 +75,49 @@ final class SnapshotWriter implements AutoCloseable {
     }
 
     /** Called after an entry is applied. Apply thread only; never blocks. */
-    void applied(ClusterState state, TermIndex position, int size) {
+    void onApplied(ClusterState state, TermIndex position, int size) {
         entries++;
         bytes += size;
         // Log replay at startup must not compete with the writer for the CPU.
-        boolean caughtUp = commitIndex.getAsLong() - position.getIndex() <= USUAL_LAG;
+        boolean caughtUp = commitIndex.getAsLong() - position.getIndex() <= NORMAL_LAG;
         if (!caughtUp && !caughtUpOnce) {
-            calmUntilNanos = nanoTime.getAsLong() + CALM_AFTER_START.toNanos();
+            delayedUntilNanos = nanoTime.getAsLong() + STARTUP_DELAY.toNanos();
         }
         caughtUpOnce |= caughtUp;
-        if (caughtUp && due() && handOver.offer(new Capture(state, position))) {
-            begunAnew();
+        if (caughtUp && isDue() && handoff.offer(new Capture(state, position))) {
+            resetCounters();
         }
     }
 
     /** Makes a snapshot due, regardless of the policy. Apply thread only. */
-    void want() {
-        wanted = true;
+    void requestSnapshot() {
+        requested = true;
     }
 
     /** Called after the state is restored from a snapshot. Apply thread only. */
-    void restored() {
-        newestBytes = directory.newestBytes();
-        begunAnew();
+    void onRestored() {
+        latestSnapshotBytes = directory.newestBytes();
+        resetCounters();
     }
 
-    private boolean due() {
+    private boolean isDue() {
         long now = nanoTime.getAsLong();
-        boolean calm = now - calmUntilNanos < 0;
-        return wanted
-                || (!calm && policy.isDue(entries, bytes, Duration.ofNanos(now - lastNanos), newestBytes));
+        boolean delayed = now - delayedUntilNanos < 0;
+        return requested
+                || (!delayed && policy.isDue(entries, bytes, Duration.ofNanos(now - lastSnapshotNanos), latestSnapshotBytes));
     }
 
-    private void begunAnew() {
+    private void resetCounters() {
         entries = 0;
         bytes = 0;
-        lastNanos = nanoTime.getAsLong();
-        wanted = false;
+        lastSnapshotNanos = nanoTime.getAsLong();
+        requested = false;
     }
 
     private void write() {
         try {
             while (true) {
-                Capture capture = handOver.take();
+                Capture capture = handoff.take();
                 try {
                     write(capture);
                 } catch (IOException | ExecutionException | TimeoutException | RuntimeException e) {
@@ -126,7 +126,7 @@ final class SnapshotWriter implements AutoCloseable {
                     }
                     // The log is complete without this snapshot, and the next one is due soon.
                     log.warn("No snapshot at {}: {}", capture.position, e.toString());
-                    Thread.sleep(PAUSE_AFTER_FAILURE);
+                    Thread.sleep(RETRY_DELAY);
                 }
             }
         } catch (InterruptedException e) {
@@ -135,12 +135,12 @@ final class SnapshotWriter implements AutoCloseable {
     }
 
     private void write(Capture capture) throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        long begun = nanoTime.getAsLong();
+        long startNanos = nanoTime.getAsLong();
         if (directory.write(capture.state, capture.position)) {
             adoption.adopt(ADOPTION_TIMEOUT);
-            newestBytes = directory.newestBytes();
+            latestSnapshotBytes = directory.newestBytes();
             log.info("Wrote a snapshot of {} records at {} in {} ms", capture.state.recordCount(), capture.position,
-                    TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - begun));
+                    TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos));
         }
     }
 
@@ -153,7 +153,7 @@ final class SnapshotWriter implements AutoCloseable {
         thread.interrupt();
         try {
             if (thread.getState() != Thread.State.NEW) {
-                thread.join(END_TIMEOUT);
+                thread.join(SHUTDOWN_TIMEOUT);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

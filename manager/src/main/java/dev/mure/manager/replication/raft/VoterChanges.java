@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** Adds and removes voters, on the leader. Only one change runs at a time; a second waits for the first. */
 final class VoterChanges {
 
-    private static final Duration RETRY = Duration.ofMillis(50);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     private final LocalRaftServer server;
 
@@ -35,46 +35,46 @@ final class VoterChanges {
     /** Brings a running, empty member up to date and makes it a voter. No-op if it already is one. */
     void admit(Voter voter, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
+        Deadline deadline = Deadline.after(timeout);
         while (!isMember(voter)) {
-            if (deadline.isOver()) {
+            if (deadline.isExpired()) {
                 throw new TimeoutException(voter.peerId() + " was not admitted within " + timeout
                         + "; it may be yet, and may be tried again");
             }
-            Optional<Throwable> failure = attempt(server.add(voter), deadline.left());
+            Optional<Throwable> failure = awaitFailure(server.addVoter(voter), deadline.remaining());
             if (failure.filter(ReconfigurationTimeoutException.class::isInstance).isPresent()) {
                 throw new MembershipException(voter.peerId() + " at " + voter.address()
                         + " does not answer or does not catch up: is it running, and reachable from here?");
             }
             if (failure.isPresent()) {
-                waitOrGiveUp(voter.peerId(), "admitted", failure.get());
+                backOffOrThrow(voter.peerId(), "admitted", failure.get());
             }
         }
     }
 
     /** Removes a voter, provided that the remaining voters have a quorum. No-op if the member is not a voter. */
-    void release(String peerId, Duration answering, Duration timeout)
+    void remove(String peerId, Duration maxSilence, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
         if (peerId.equals(server.peerId())) {
             throw new NotLeaderException("the leader hands over before it leaves");
         }
-        Deadline deadline = Deadline.in(timeout);
+        Deadline deadline = Deadline.after(timeout);
         while (true) {
             Voters voters = server.voters();
-            if (voters.stable() && voters.find(peerId).isEmpty()) {
+            if (voters.isStable() && voters.find(peerId).isEmpty()) {
                 return;
             }
-            Optional<String> obstacle = removalObstacle(peerId, answering);
-            if (obstacle.isPresent()) {
-                throw new MembershipException(obstacle.get());
+            Optional<String> reason = checkRemoval(peerId, maxSilence);
+            if (reason.isPresent()) {
+                throw new MembershipException(reason.get());
             }
-            if (deadline.isOver()) {
+            if (deadline.isExpired()) {
                 throw new TimeoutException(peerId + " was not removed within " + timeout
                         + "; it may be yet, and may be tried again");
             }
-            Optional<Throwable> failure = attempt(server.remove(voters.current(), peerId), deadline.left());
+            Optional<Throwable> failure = awaitFailure(server.removeVoter(voters.current(), peerId), deadline.remaining());
             if (failure.isPresent()) {
-                waitOrGiveUp(peerId, "removed", failure.get());
+                backOffOrThrow(peerId, "removed", failure.get());
             }
         }
     }
@@ -84,15 +84,15 @@ final class VoterChanges {
      * is not the leader. A new leader may have to wait up to {@code maxSilence} before it can consider a follower
      * unreachable.
      */
-    Optional<String> removalObstacle(String peerId, Duration answering) throws InterruptedException {
+    Optional<String> checkRemoval(String peerId, Duration maxSilence) throws InterruptedException {
         while (server.role() == MemberRole.LEADER) {
-            PeerResponses answers = server.answers();
-            Optional<String> obstacle =
-                    RemovalRule.obstacle(server.voters(), peerId, peer -> answers.from(peer, answering));
-            if (obstacle.isEmpty() || answers.awaited(answering)) {
-                return obstacle;
+            PeerResponses responses = server.peerResponses();
+            Optional<String> reason =
+                    RemovalRule.check(server.voters(), peerId, peer -> responses.isResponsive(peer, maxSilence));
+            if (reason.isEmpty() || responses.hasLedFor(maxSilence)) {
+                return reason;
             }
-            Thread.sleep(RETRY);
+            Thread.sleep(RETRY_DELAY);
         }
         return Optional.empty();
     }
@@ -103,44 +103,44 @@ final class VoterChanges {
      */
     private boolean isMember(Voter voter) throws MembershipException {
         Voters voters = server.voters();
-        Optional<Voter> known = voters.find(voter.peerId());
-        if (known.isPresent() && !known.get().address().equals(voter.address())) {
-            throw new MembershipException(voter.peerId() + " is a member at " + known.get().address()
+        Optional<Voter> existing = voters.find(voter.peerId());
+        if (existing.isPresent() && !existing.get().address().equals(voter.address())) {
+            throw new MembershipException(voter.peerId() + " is a member at " + existing.get().address()
                     + " and can't move to " + voter.address() + ": remove it, and join under a new id");
         }
-        return voters.stable() && voters.current().contains(voter);
+        return voters.isStable() && voters.current().contains(voter);
     }
 
-    private static Optional<Throwable> attempt(CompletableFuture<RaftClientReply> change, Duration limit)
+    private static Optional<Throwable> awaitFailure(CompletableFuture<RaftClientReply> change, Duration timeout)
             throws TimeoutException, InterruptedException {
         try {
-            RaftClientReply reply = change.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            RaftClientReply reply = change.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             return Optional.ofNullable(reply.getException());
         } catch (ExecutionException e) {
             return Optional.of(unwrap(e));
         }
     }
 
-    private static void waitOrGiveUp(String peerId, String wanted, Throwable failure)
+    private static void backOffOrThrow(String peerId, String action, Throwable failure)
             throws NotLeaderException, MembershipException, InterruptedException {
         switch (failure) {
-            case ReconfigurationInProgressException busy -> Thread.sleep(RETRY);
-            case LeaderNotReadyException soon -> Thread.sleep(RETRY);
+            case ReconfigurationInProgressException inProgress -> Thread.sleep(RETRY_DELAY);
+            case LeaderNotReadyException notReady -> Thread.sleep(RETRY_DELAY);
             // The membership was changed concurrently.
-            case SetConfigurationException changed -> Thread.sleep(RETRY);
-            case LeaderSteppingDownException leaving -> throw new NotLeaderException("leadership is being given up");
-            case org.apache.ratis.protocol.exceptions.NotLeaderException elsewhere ->
+            case SetConfigurationException conflict -> Thread.sleep(RETRY_DELAY);
+            case LeaderSteppingDownException steppingDown -> throw new NotLeaderException("leadership is being given up");
+            case org.apache.ratis.protocol.exceptions.NotLeaderException notLeader ->
                     throw new NotLeaderException("this manager does not lead");
-            default -> throw new MembershipException(peerId + " can't be " + wanted + ": " + failure.getMessage());
+            default -> throw new MembershipException(peerId + " can't be " + action + ": " + failure.getMessage());
         }
     }
 
     private static Throwable unwrap(ExecutionException failure) {
         Throwable cause = failure;
-        @Nullable Throwable deeper = failure.getCause();
-        while (deeper != null && (cause instanceof ExecutionException || cause instanceof CompletionException)) {
-            cause = deeper;
-            deeper = cause.getCause();
+        @Nullable Throwable next = failure.getCause();
+        while (next != null && (cause instanceof ExecutionException || cause instanceof CompletionException)) {
+            cause = next;
+            next = cause.getCause();
         }
         return cause;
     }

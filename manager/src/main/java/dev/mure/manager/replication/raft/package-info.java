@@ -6,7 +6,7 @@
  *
  * <p>Related packages: {@code store} defines how a batch changes the state, and does not depend on this package;
  * {@code leader} proposes through a term; {@code dispatcher} and {@code api} read from the feed; the main class starts
- * a member, and exits the process when {@link dev.mure.manager.replication.raft.RaftMember#died()} completes.
+ * a member, and exits the process when {@link dev.mure.manager.replication.raft.RaftMember#fatalError()} completes.
  */
 @NullMarked
 package dev.mure.manager.replication.raft;

@@ -37,7 +37,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
      *
      * @param delta the objects that may differ
      */
-    List<Event> in(StateDelta delta) {
+    List<Event> derive(StateDelta delta) {
         List<Event> events = new ArrayList<>();
         delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
@@ -47,28 +47,28 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
 
     private Optional<Event> ofService(String id) {
         Optional<Service> old = before.service(id).filter(service -> !service.getRemoved());
-        Optional<Service> now = after.service(id).filter(service -> !service.getRemoved());
-        if (old.isEmpty() || now.isEmpty()) {
-            return comingOrGoing("service", id, old.map(Service::getName), now.map(Service::getName));
+        Optional<Service> current = after.service(id).filter(service -> !service.getRemoved());
+        if (old.isEmpty() || current.isEmpty()) {
+            return createOrRemoveEvent("service", id, old.map(Service::getName), current.map(Service::getName));
         }
         RolloutState oldState =
                 before.rollout(id).map(Rollout::getState).orElse(RolloutState.ROLLOUT_STATE_UNSPECIFIED);
-        Optional<Rollout> rollout = after.rollout(id).filter(present -> present.getState() != oldState);
-        if (old.get().getSpecVersion() == now.get().getSpecVersion() && rollout.isEmpty()) {
+        Optional<Rollout> rollout = after.rollout(id).filter(latest -> latest.getState() != oldState);
+        if (old.get().getSpecVersion() == current.get().getSpecVersion() && rollout.isEmpty()) {
             return Optional.empty();
         }
-        Map<String, String> attributes = named(now.get().getName());
-        change(attributes, "image", image(before, old.get()), image(after, now.get()));
-        if (old.get().hasReplicated() && now.get().hasReplicated()) {
-            change(attributes, "replicas", Integer.toUnsignedString(old.get().getReplicated().getReplicas()),
-                    Integer.toUnsignedString(now.get().getReplicated().getReplicas()));
+        Map<String, String> attributes = nameAttributes(current.get().getName());
+        putIfChanged(attributes, "image", image(before, old.get()), image(after, current.get()));
+        if (old.get().hasReplicated() && current.get().hasReplicated()) {
+            putIfChanged(attributes, "replicas", Integer.toUnsignedString(old.get().getReplicated().getReplicas()),
+                    Integer.toUnsignedString(current.get().getReplicated().getReplicas()));
         }
-        rollout.ifPresent(present -> {
+        rollout.ifPresent(latest -> {
             if (oldState != RolloutState.ROLLOUT_STATE_UNSPECIFIED) {
                 attributes.put("updatestate.old", DockerText.of(oldState));
             }
-            attributes.put("updatestate.new", DockerText.of(present.getState()));
-            explain(attributes, present);
+            attributes.put("updatestate.new", DockerText.of(latest.getState()));
+            addRolloutReason(attributes, latest);
         });
         return Optional.of(event("service", UPDATE, id, attributes));
     }
@@ -79,7 +79,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
     }
 
     /** Adds the reason why a rollout paused or is rolling back. */
-    private static void explain(Map<String, String> attributes, Rollout rollout) {
+    private static void addRolloutReason(Map<String, String> attributes, Rollout rollout) {
         switch (rollout.getState()) {
             case ROLLOUT_STATE_PAUSED, ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED -> {
                 attributes.put("updatestate.message", rollout.getMessage());
@@ -96,17 +96,17 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
 
     private Optional<Event> ofNode(String id) {
         Optional<Node> old = before.node(id);
-        Optional<Node> now = after.node(id);
-        if (old.isEmpty() || now.isEmpty()) {
-            return comingOrGoing("node", id, old.map(Node::getName), now.map(Node::getName));
+        Optional<Node> current = after.node(id);
+        if (old.isEmpty() || current.isEmpty()) {
+            return createOrRemoveEvent("node", id, old.map(Node::getName), current.map(Node::getName));
         }
-        Map<String, String> attributes = named(now.get().getName());
-        change(attributes, "availability", DockerText.of(old.get().getAvailability()),
-                DockerText.of(now.get().getAvailability()));
-        change(attributes, "role", role(old.get()), role(now.get()));
-        change(attributes, "state", DockerText.of(old.get().getState()), DockerText.of(now.get().getState()));
-        boolean asked = old.get().getSpecVersion() != now.get().getSpecVersion();
-        return asked || attributes.size() > 1
+        Map<String, String> attributes = nameAttributes(current.get().getName());
+        putIfChanged(attributes, "availability", DockerText.of(old.get().getAvailability()),
+                DockerText.of(current.get().getAvailability()));
+        putIfChanged(attributes, "role", role(old.get()), role(current.get()));
+        putIfChanged(attributes, "state", DockerText.of(old.get().getState()), DockerText.of(current.get().getState()));
+        boolean specChanged = old.get().getSpecVersion() != current.get().getSpecVersion();
+        return specChanged || attributes.size() > 1
                 ? Optional.of(event("node", UPDATE, id, attributes))
                 : Optional.empty();
     }
@@ -120,18 +120,18 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
      */
     private Optional<Event> ofObject(String id) {
         Optional<NamedObject> old = before.object(id).filter(object -> !object.getSuperseded());
-        Optional<NamedObject> now = after.object(id).filter(object -> !object.getSuperseded());
-        String type = now.or(() -> old).map(NamedObject::getKindCase).map(EventDeriver::type).orElse("");
+        Optional<NamedObject> current = after.object(id).filter(object -> !object.getSuperseded());
+        String type = current.or(() -> old).map(NamedObject::getKindCase).map(EventDeriver::type).orElse("");
         // All managers must derive the same events, and older versions derive none when a network is marked as removed.
         boolean removedNetwork = old.filter(NamedObject::hasNetwork).isPresent()
                 && after.featureLevel() >= MARKED_NETWORKS_SINCE_LEVEL;
-        if (type.isEmpty() || (now.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
+        if (type.isEmpty() || (current.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
             return Optional.empty();
         }
-        boolean known = now.isPresent() && before.objectNamed(now.get().getKindCase(), now.get().getName()).isPresent();
-        return known
-                ? Optional.of(event(type, UPDATE, id, named(now.get().getName())))
-                : comingOrGoing(type, id, old.map(NamedObject::getName), now.map(NamedObject::getName));
+        boolean isUpdate = current.isPresent() && before.objectNamed(current.get().getKindCase(), current.get().getName()).isPresent();
+        return isUpdate
+                ? Optional.of(event(type, UPDATE, id, nameAttributes(current.get().getName())))
+                : createOrRemoveEvent(type, id, old.map(NamedObject::getName), current.map(NamedObject::getName));
     }
 
     /** Returns the event type; empty for kinds that users do not see as swarm objects. */
@@ -144,22 +144,22 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         };
     }
 
-    private Optional<Event> comingOrGoing(String type, String id, Optional<String> old, Optional<String> now) {
-        return now.isPresent()
-                ? Optional.of(event(type, CREATE, id, named(now.get())))
-                : old.map(name -> event(type, REMOVE, id, named(name)));
+    private Optional<Event> createOrRemoveEvent(String type, String id, Optional<String> old, Optional<String> current) {
+        return current.isPresent()
+                ? Optional.of(event(type, CREATE, id, nameAttributes(current.get())))
+                : old.map(name -> event(type, REMOVE, id, nameAttributes(name)));
     }
 
-    private static Map<String, String> named(String name) {
+    private static Map<String, String> nameAttributes(String name) {
         Map<String, String> attributes = new TreeMap<>();
         attributes.put("name", name);
         return attributes;
     }
 
-    private static void change(Map<String, String> attributes, String what, String old, String now) {
-        if (!old.equals(now)) {
-            attributes.put(what + ".old", old);
-            attributes.put(what + ".new", now);
+    private static void putIfChanged(Map<String, String> attributes, String key, String old, String current) {
+        if (!old.equals(current)) {
+            attributes.put(key + ".old", old);
+            attributes.put(key + ".new", current);
         }
     }
 

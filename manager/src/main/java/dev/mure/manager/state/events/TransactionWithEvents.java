@@ -26,11 +26,11 @@ public record TransactionWithEvents(Transaction transaction, ApplyResult applied
         if (applied.results().getFirst() instanceof TransactionResult.Rejected) {
             return new TransactionWithEvents(decided, applied);
         }
-        List<Event> events = new EventDeriver(before, applied.state(), author).in(applied.delta());
+        List<Event> events = new EventDeriver(before, applied.state(), author).derive(applied.delta());
         if (events.isEmpty() || !applied.state().managersWithoutEvents().isEmpty()) {
             return new TransactionWithEvents(decided, applied);
         }
-        Transaction whole = decided.toBuilder().addAllEvents(events).build();
-        return new TransactionWithEvents(whole, Applier.applyAhead(before, whole));
+        Transaction withEvents = decided.toBuilder().addAllEvents(events).build();
+        return new TransactionWithEvents(withEvents, Applier.applyAhead(before, withEvents));
     }
 }

@@ -12,9 +12,9 @@ import java.time.Duration;
  * @param message for sending one message of a stream
  * @param idle between two requests
  */
-public record HttpTimeouts(Duration head, Duration body, Duration answer, Duration message, Duration idle) {
+public record HttpTimeouts(Duration head, Duration body, Duration response, Duration message, Duration idle) {
 
     /** The values documented in docs/developers/limits.md. */
-    public static final HttpTimeouts USUAL = new HttpTimeouts(Duration.ofSeconds(10), Duration.ofSeconds(30),
+    public static final HttpTimeouts DEFAULT = new HttpTimeouts(Duration.ofSeconds(10), Duration.ofSeconds(30),
             Duration.ofSeconds(120), Duration.ofSeconds(30), Duration.ofSeconds(60));
 }

@@ -27,33 +27,33 @@ public final class Limits {
     public static final int DEPTH = 100;
 
     /** Burst of calls that one address may make without a certificate, or to request one. */
-    public static final int UNKNOWN_CALLS_AT_ONCE = 100;
+    public static final int ANONYMOUS_CALL_BURST = 100;
     /** Sustained rate of anonymous calls from one address. */
-    public static final int UNKNOWN_CALLS_PER_SECOND = 20;
+    public static final int ANONYMOUS_CALLS_PER_SECOND = 20;
     /** Burst of anonymous calls from all addresses together. */
-    public static final int ALL_UNKNOWN_CALLS_AT_ONCE = 1_000;
+    public static final int TOTAL_ANONYMOUS_CALL_BURST = 1_000;
     /** Sustained rate of anonymous calls from all addresses together. */
-    public static final int ALL_UNKNOWN_CALLS_PER_SECOND = 200;
+    public static final int TOTAL_ANONYMOUS_CALLS_PER_SECOND = 200;
     /** Maximum number of addresses whose rates are tracked; the least recently seen is evicted. */
-    public static final int ADDRESSES = 10_000;
+    public static final int TRACKED_ADDRESSES = 10_000;
 
     /**
      * Maximum number of connections to the gRPC port per node or operator certificate or, without a certificate, per
      * address.
      */
-    public static final int CONNECTIONS_OF_ONE = 64;
+    public static final int CONNECTIONS_PER_PEER = 64;
     /** Maximum unread bytes per call on the gRPC port; every client that follows a log has one call per task. */
-    public static final int UNREAD_BYTES = 64 << 10;
+    public static final int FLOW_CONTROL_WINDOW_BYTES = 64 << 10;
     /** Maximum number of concurrent calls on one gRPC connection. */
-    public static final int CALLS_OF_A_CONNECTION = 1_000;
+    public static final int CALLS_PER_CONNECTION = 1_000;
     /**
      * Maximum number of streams that a client may reset within {@link #RESET_WINDOW} before its connection is closed.
      */
     public static final int RESETS = 1_000;
     /** See {@link #RESETS}. */
-    public static final Duration RESETS_WITHIN = Duration.ofSeconds(10);
+    public static final Duration RESET_WINDOW = Duration.ofSeconds(10);
     /** Maximum number of streams per agent node, including those whose session is not established yet. */
-    public static final int STREAMS_OF_A_NODE = 4;
+    public static final int STREAMS_PER_NODE = 4;
     /** Maximum number of agent sessions per manager. */
     public static final int SESSIONS = 10_000;
     /** Maximum number of watches per manager. */
@@ -66,13 +66,13 @@ public final class Limits {
     public static final int HTTP_CONNECTIONS = 2_000;
 
     /** Timeout for a TLS handshake on the gRPC port. */
-    public static final Duration HANDSHAKE = Duration.ofSeconds(5);
+    public static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
     /** A gRPC connection is closed after this long without a call. */
-    public static final Duration UNUSED = Duration.ofMinutes(5);
+    public static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
     /** A peer on the gRPC port is pinged after this long without traffic. */
-    public static final Duration KEEPALIVE = Duration.ofSeconds(10);
+    public static final Duration KEEPALIVE_TIME = Duration.ofSeconds(10);
     /** Timeout for the response to a keep-alive ping. */
-    public static final Duration KEEPALIVE_ANSWER = Duration.ofSeconds(5);
+    public static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(5);
 
     private Limits() {}
 }

@@ -11,13 +11,13 @@ public final class MessageChunks {
     public static final int MAX_BYTES = 2 << 20;
 
     /** Tag and length prefix of an element. */
-    private static final int AROUND = 8;
+    private static final int ELEMENT_OVERHEAD_BYTES = 8;
 
     private MessageChunks() {}
 
     /** Returns the size of an element within a message. */
-    public static int bytes(MessageLite element) {
-        return element.getSerializedSize() + AROUND;
+    public static int encodedSize(MessageLite element) {
+        return element.getSerializedSize() + ELEMENT_OVERHEAD_BYTES;
     }
 
     /**
@@ -25,20 +25,20 @@ public final class MessageChunks {
      *
      * @param maxElements the maximum number per chunk
      */
-    public static <M extends MessageLite> List<List<M>> of(List<M> all, int mostElements) {
-        List<List<M>> parts = new ArrayList<>();
+    public static <M extends MessageLite> List<List<M>> of(List<M> elements, int maxElements) {
+        List<List<M>> chunks = new ArrayList<>();
         int from = 0;
         int bytes = 0;
-        for (int i = 0; i < all.size(); i++) {
-            int size = bytes(all.get(i));
-            if (i > from && (i - from == mostElements || bytes + size > MAX_BYTES)) {
-                parts.add(all.subList(from, i));
+        for (int i = 0; i < elements.size(); i++) {
+            int size = encodedSize(elements.get(i));
+            if (i > from && (i - from == maxElements || bytes + size > MAX_BYTES)) {
+                chunks.add(elements.subList(from, i));
                 from = i;
                 bytes = 0;
             }
             bytes += size;
         }
-        parts.add(all.subList(from, all.size()));
-        return parts;
+        chunks.add(elements.subList(from, elements.size()));
+        return chunks;
     }
 }

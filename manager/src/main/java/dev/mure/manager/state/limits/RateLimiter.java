@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
  */
 public final class RateLimiter {
 
-    private final TokenBucket full;
-    private final int mostCallers;
+    private final TokenBucket fullBucket;
+    private final int maxCallers;
     private final LongSupplier nanoTime;
     private final Map<String, TokenBucket> buckets = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -23,19 +23,19 @@ public final class RateLimiter {
      * @param maxCallers beyond this number, the least recently seen caller is evicted
      * @param nanoTime monotonic time in nanoseconds
      */
-    public RateLimiter(int atOnce, int perSecond, int mostCallers, LongSupplier nanoTime) {
-        this.full = TokenBucket.full(atOnce, perSecond, nanoTime.getAsLong());
-        this.mostCallers = mostCallers;
+    public RateLimiter(int burst, int perSecond, int maxCallers, LongSupplier nanoTime) {
+        this.fullBucket = TokenBucket.full(burst, perSecond, nanoTime.getAsLong());
+        this.maxCallers = maxCallers;
         this.nanoTime = nanoTime;
     }
 
     /** Returns true, and counts the call, if the caller may make a call now. */
-    public synchronized boolean allows(String caller) {
+    public synchronized boolean tryAcquire(String caller) {
         long now = nanoTime.getAsLong();
-        TokenBucket before = buckets.getOrDefault(caller, full).at(now);
-        boolean allowed = before.hasToken();
-        buckets.put(caller, allowed ? before.less() : before);
-        if (buckets.size() > mostCallers) {
+        TokenBucket bucket = buckets.getOrDefault(caller, fullBucket).refilledAt(now);
+        boolean allowed = bucket.hasToken();
+        buckets.put(caller, allowed ? bucket.minusToken() : bucket);
+        if (buckets.size() > maxCallers) {
             buckets.remove(buckets.keySet().iterator().next());
         }
         return allowed;
@@ -51,23 +51,23 @@ public final class RateLimiter {
      *
      * @param tokens the number of calls currently available
      */
-    record TokenBucket(double tokens, int atOnce, int perSecond, long nanos) {
+    record TokenBucket(double tokens, int burst, int perSecond, long nanos) {
 
-        static TokenBucket full(int atOnce, int perSecond, long nanos) {
-            return new TokenBucket(atOnce, atOnce, perSecond, nanos);
+        static TokenBucket full(int burst, int perSecond, long nanos) {
+            return new TokenBucket(burst, burst, perSecond, nanos);
         }
 
-        TokenBucket at(long now) {
+        TokenBucket refilledAt(long now) {
             double seconds = (double) Math.max(0, now - nanos) / TimeUnit.SECONDS.toNanos(1);
-            return new TokenBucket(Math.min(atOnce, tokens + seconds * perSecond), atOnce, perSecond, now);
+            return new TokenBucket(Math.min(burst, tokens + seconds * perSecond), burst, perSecond, now);
         }
 
         boolean hasToken() {
             return tokens >= 1;
         }
 
-        TokenBucket less() {
-            return new TokenBucket(tokens - 1, atOnce, perSecond, nanos);
+        TokenBucket minusToken() {
+            return new TokenBucket(tokens - 1, burst, perSecond, nanos);
         }
     }
 }

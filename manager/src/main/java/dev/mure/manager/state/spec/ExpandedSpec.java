@@ -30,8 +30,8 @@ public final class ExpandedSpec {
         TaskSpec spec = state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
                 .orElseGet(TaskSpec::getDefaultInstance);
-        TaskSpec filled = SpecTemplates.with(spec, text -> value(state, task, text));
-        return task.getGenericResourcesCount() == 0 ? filled : withResources(filled, task.getGenericResourcesList());
+        TaskSpec expanded = SpecTemplates.mapValues(spec, text -> expand(state, task, text));
+        return task.getGenericResourcesCount() == 0 ? expanded : withResources(expanded, task.getGenericResourcesList());
     }
 
     /**
@@ -43,28 +43,28 @@ public final class ExpandedSpec {
         for (GenericResource resource : resources) {
             if (resource.hasNamedResourceSpec()) {
                 byKind.merge(resource.getNamedResourceSpec().getKind(), resource.getNamedResourceSpec().getValue(),
-                        (some, more) -> some + ',' + more);
+                        (joined, name) -> joined + ',' + name);
             } else {
                 byKind.put(resource.getDiscreteResourceSpec().getKind(),
                         Long.toString(resource.getDiscreteResourceSpec().getValue()));
             }
         }
-        TaskSpec.Builder full = spec.toBuilder();
-        byKind.forEach((kind, value) -> full.getContainerBuilder()
+        TaskSpec.Builder builder = spec.toBuilder();
+        byKind.forEach((kind, value) -> builder.getContainerBuilder()
                 .addEnv("DOCKER_RESOURCE_" + kind.toUpperCase(Locale.ROOT) + '=' + value));
-        return full.build();
+        return builder.build();
     }
 
     /** Expands one value of a spec for a task; returns it unchanged if the template cannot be expanded. */
-    public static String value(ClusterState state, Task task, String text) {
-        if (!TaskTemplate.isValue(text)) {
+    public static String expand(ClusterState state, Task task, String text) {
+        if (!TaskTemplate.isTemplated(text)) {
             return text;
         }
         Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
-        NodeDescription node = machine(state, task);
+        NodeDescription node = nodeDescription(state, task);
         try {
-            return TaskTemplate.fillInValue(text, new TaskTemplate.Task(service.getId(), service.getName(),
-                    SpecTemplates.labels(service.getLabelsList()),
+            return TaskTemplate.renderValue(text, new TaskTemplate.Task(service.getId(), service.getName(),
+                    SpecTemplates.toLabelMap(service.getLabelsList()),
                     new TaskTemplate.Node(task.getNodeId(), nodeHostname(state, task), node.getOs(),
                             node.getArchitecture()),
                     task.getId(), TaskName.of(state, task), task.getSlot()));
@@ -73,7 +73,7 @@ public final class ExpandedSpec {
         }
     }
 
-    private static NodeDescription machine(ClusterState state, Task task) {
+    private static NodeDescription nodeDescription(ClusterState state, Task task) {
         return state.node(task.getNodeId()).map(Node::getDescription).orElseGet(NodeDescription::getDefaultInstance);
     }
 
@@ -83,7 +83,7 @@ public final class ExpandedSpec {
                 .filter(Revision::getHostnameIsNodeName)
                 .flatMap(_ -> state.node(task.getNodeId()))
                 .map(Node::getName)
-                .orElseGet(() -> machine(state, task).getHostname());
+                .orElseGet(() -> nodeDescription(state, task).getHostname());
     }
 
     /**
@@ -92,14 +92,14 @@ public final class ExpandedSpec {
      *
      * @param previous the preceding revision
      */
-    public static boolean hostnameIsNodeName(Optional<Revision> before, TaskSpec after) {
-        return asksForHostname(after) && before.filter(revision -> asksForHostname(revision.getTask()))
+    public static boolean hostnameIsNodeName(Optional<Revision> previous, TaskSpec newSpec) {
+        return usesHostname(newSpec) && previous.filter(revision -> usesHostname(revision.getTask()))
                 .map(Revision::getHostnameIsNodeName).orElse(true);
     }
 
-    private static boolean asksForHostname(TaskSpec spec) {
+    private static boolean usesHostname(TaskSpec spec) {
         return hasTemplateFiles(spec.getContainer())
-                || SpecTemplates.values(spec.getContainer()).anyMatch(value -> TaskTemplate.isValue(value)
+                || SpecTemplates.values(spec.getContainer()).anyMatch(value -> TaskTemplate.isTemplated(value)
                         && value.contains(".Hostname"));
     }
 

@@ -23,7 +23,7 @@ public record FileReference(KindCase kind, String id, String name) {
     }
 
     /** Returns the first reference in a spec whose object was removed. No task of that spec can start any more. */
-    public static Optional<FileReference> missing(ClusterState state, TaskSpec task) {
+    public static Optional<FileReference> firstMissing(ClusterState state, TaskSpec task) {
         return in(task).filter(reference -> reference.in(state).isEmpty()).findFirst();
     }
 
@@ -33,18 +33,18 @@ public record FileReference(KindCase kind, String id, String name) {
     }
 
     /** True if this refers to any version of the given secret or config. */
-    public boolean isOf(KindCase otherKind, String otherName) {
+    public boolean refersTo(KindCase otherKind, String otherName) {
         return kind == otherKind && name.equalsIgnoreCase(otherName);
     }
 
     /** Returns a human-readable form: {@code secret db-password}. */
     @Override
     public String toString() {
-        return word(kind) + ' ' + name;
+        return kindName(kind) + ' ' + name;
     }
 
     /** Returns the human-readable name of a kind of object. */
-    public static String word(KindCase kind) {
+    public static String kindName(KindCase kind) {
         return kind.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -13,9 +13,9 @@ public final class TaskName {
     /** Returns {@code SERVICE.SLOT.ID}; a global service has the node's id in place of the slot. */
     public static String of(ClusterState state, Task task) {
         Optional<Service> service = state.service(task.getServiceId());
-        String place = service.filter(Service::hasGlobal).isPresent()
+        String slotOrNode = service.filter(Service::hasGlobal).isPresent()
                 ? task.getOnlyNodeId()
                 : Integer.toString(task.getSlot());
-        return service.map(Service::getName).orElse("") + '.' + place + '.' + task.getId();
+        return service.map(Service::getName).orElse("") + '.' + slotOrNode + '.' + task.getId();
     }
 }

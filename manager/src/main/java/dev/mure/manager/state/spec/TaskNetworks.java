@@ -45,15 +45,15 @@ public final class TaskNetworks {
     public static SortedSet<String> of(ClusterState state, Service service) {
         SortedSet<String> networks = new TreeSet<>();
         // Fast path: most services have no networks, and some have thousands of tasks.
-        if (state.revisionsOf(service.getId()).stream().allMatch(kept -> kept.getTask().getNetworksCount() == 0)) {
+        if (state.revisionsOf(service.getId()).stream().allMatch(revision -> revision.getTask().getNetworksCount() == 0)) {
             return networks;
         }
         Stream<Long> current = service.getRemoved() ? Stream.empty() : Stream.of(service.getRevision());
-        Stream<Long> living = state.tasksOfService(service.getId())
+        Stream<Long> inUse = state.tasksOfService(service.getId())
                 .stream()
-                .filter(task -> !TaskStates.ended(task) || (TaskStates.wanted(task) && !service.getRemoved()))
+                .filter(task -> !TaskStates.isTerminal(task) || (TaskStates.isDesired(task) && !service.getRemoved()))
                 .map(Task::getRevision);
-        Stream.concat(current, living)
+        Stream.concat(current, inUse)
                 .distinct()
                 .flatMap(number -> state.revision(service.getId(), number).stream())
                 .map(Revision::getTask)
@@ -62,18 +62,18 @@ public final class TaskNetworks {
     }
 
     /** Returns the first network of a spec that was removed. No task of that spec can start any more. */
-    public static Optional<String> missing(ClusterState state, TaskSpec spec) {
-        return of(spec).stream().filter(id -> find(state, id).filter(found -> !found.getSuperseded()).isEmpty())
+    public static Optional<String> firstMissing(ClusterState state, TaskSpec spec) {
+        return of(spec).stream().filter(id -> find(state, id).filter(network -> !network.getSuperseded()).isEmpty())
                 .findFirst();
     }
 
     /** Returns the names of the networks whose subnets overlap an address range of a host. */
-    public static List<String> overlapping(ClusterState state, MachineRange machine) {
-        Optional<AddressRange> range = AddressRange.parse(machine.getSubnet());
+    public static List<String> overlapping(ClusterState state, MachineRange hostRange) {
+        Optional<AddressRange> range = AddressRange.parse(hostRange.getSubnet());
         return state.objects(NamedObject.KindCase.NETWORK)
                 .stream()
                 .filter(network -> AddressRange.parse(network.getNetwork().getSubnet())
-                        .filter(own -> range.filter(own::overlaps).isPresent())
+                        .filter(subnet -> range.filter(subnet::overlaps).isPresent())
                         .isPresent())
                 .map(NamedObject::getName)
                 .sorted()

@@ -48,7 +48,7 @@ public final class Applier {
      *     applied
      */
     public static ApplyResult apply(ClusterState state, Batch batch, long entryTerm) {
-        requireKnown(batch);
+        requireSupported(batch);
         StateDraft draft = new StateDraft(state);
         List<TransactionResult> results = new ArrayList<>(batch.getTransactionsCount());
         for (Transaction transaction : batch.getTransactionsList()) {
@@ -69,12 +69,12 @@ public final class Applier {
     }
 
     private static TransactionResult applyTransaction(StateDraft draft, Transaction transaction) {
-        Optional<String> broken = transaction.getPreconditionsList().stream()
-                .map(precondition -> violation(draft, precondition))
+        Optional<String> violation = transaction.getPreconditionsList().stream()
+                .map(precondition -> checkPrecondition(draft, precondition))
                 .flatMap(Optional::stream)
                 .findFirst();
-        if (broken.isPresent()) {
-            return new TransactionResult.Rejected(broken.get());
+        if (violation.isPresent()) {
+            return new TransactionResult.Rejected(violation.get());
         }
         draft.advance(transaction.getClockMillis(), transaction.getWallTime());
         Mutations mutations = new Mutations(draft);
@@ -97,10 +97,10 @@ public final class Applier {
         return new TransactionResult.Applied(draft.index(), skipped);
     }
 
-    private static Optional<String> violation(StateDraft draft, Precondition precondition) {
+    private static Optional<String> checkPrecondition(StateDraft draft, Precondition precondition) {
         return switch (precondition.getKindCase()) {
-            case VERSION -> versionViolation(draft, precondition.getVersion());
-            case SERVICE_NAME_FREE -> draft.nameTaken(precondition.getServiceNameFree())
+            case VERSION -> checkVersion(draft, precondition.getVersion());
+            case SERVICE_NAME_FREE -> draft.isServiceNameTaken(precondition.getServiceNameFree())
                     ? Optional.of("the service name " + precondition.getServiceNameFree() + " is taken")
                     : Optional.empty();
             case REQUEST_UNKNOWN -> draft.request(precondition.getRequestUnknown()).isPresent()
@@ -111,8 +111,8 @@ public final class Applier {
         };
     }
 
-    private static Optional<String> versionViolation(StateDraft draft, ObjectVersion expected) {
-        long found = switch (expected.getObjectCase()) {
+    private static Optional<String> checkVersion(StateDraft draft, ObjectVersion expected) {
+        long actual = switch (expected.getObjectCase()) {
             case SERVICE_ID ->
                     draft.service(expected.getServiceId()).map(service -> service.getSpecVersion()).orElse(0L);
             case NODE_ID -> draft.node(expected.getNodeId()).map(node -> node.getSpecVersion()).orElse(0L);
@@ -123,23 +123,23 @@ public final class Applier {
             case OBJECT_NOT_SET ->
                     throw new UnsupportedEntryException("a version of an object that this build does not know");
         };
-        return found == expected.getVersion()
+        return actual == expected.getVersion()
                 ? Optional.empty()
                 : Optional.of(
-                        expected.getObjectCase() + " is at version " + found + ", expected " + expected.getVersion());
+                        expected.getObjectCase() + " is at version " + actual + ", expected " + expected.getVersion());
     }
 
     /** Throws if the feature level is higher than this version supports. */
-    static void requireKnown(String what, int featureLevel) {
-        if (featureLevel > FeatureLevel.OWN) {
-            throw new UnsupportedEntryException(what + " needs feature level " + featureLevel + ", this build has "
-                    + FeatureLevel.OWN + ": install the version that the other managers run");
+    static void requireSupported(String description, int featureLevel) {
+        if (featureLevel > FeatureLevel.CURRENT) {
+            throw new UnsupportedEntryException(description + " needs feature level " + featureLevel + ", this build has "
+                    + FeatureLevel.CURRENT + ": install the version that the other managers run");
         }
     }
 
     /** Checks the mutation kinds up front, so that a batch with an unknown kind is never partly applied. */
-    private static void requireKnown(Batch batch) {
-        requireKnown("the entry", batch.getFeatureLevel());
+    private static void requireSupported(Batch batch) {
+        requireSupported("the entry", batch.getFeatureLevel());
         for (Transaction transaction : batch.getTransactionsList()) {
             for (Mutation mutation : transaction.getMutationsList()) {
                 if (mutation.getKindCase() == Mutation.KindCase.KIND_NOT_SET) {

@@ -35,7 +35,7 @@ public final class ClusterState {
     private static final int FORMAT_WITH_LEVEL = 2;
     private static final ClusterState EMPTY = new ClusterState(0, 0, Timestamp.getDefaultInstance(), Optional.empty(),
             TreePMap.empty(), ServiceTable.EMPTY, RevisionTable.EMPTY, TreePMap.empty(), TaskTable.EMPTY,
-            RequestTable.after(0), ObjectTable.EMPTY, EventTable.EMPTY, FeatureLevel.OWN);
+            RequestTable.emptyWithHorizon(0), ObjectTable.EMPTY, EventTable.EMPTY, FeatureLevel.CURRENT);
 
     private final long index;
     private final long clockMillis;
@@ -103,11 +103,11 @@ public final class ClusterState {
 
     /** Returns the cluster's feature level, which bounds what log entries may contain; every manager supports it. */
     public int featureLevel() {
-        return cluster.map(known -> FeatureLevel.of(known.getFeatureLevel())).orElse(FeatureLevel.FIRST);
+        return cluster.map(value -> FeatureLevel.of(value.getFeatureLevel())).orElse(FeatureLevel.FIRST);
     }
 
     /** True if a decision may use an optional feature of the given level. */
-    public boolean mayUseLevel(int level) {
+    public boolean canUseLevel(int level) {
         return level <= levelCeiling;
     }
 
@@ -141,7 +141,7 @@ public final class ClusterState {
 
     /** Returns the service with the given name, ignoring case; never a removed service. */
     public Optional<Service> serviceByName(String name) {
-        return services.named(name);
+        return services.findByName(name);
     }
 
     public Optional<Revision> revision(String serviceId, long number) {
@@ -182,7 +182,7 @@ public final class ClusterState {
     }
 
     /** Returns the number of a service's tasks, including terminal ones. */
-    public int countOfService(String serviceId) {
+    public int taskCountOfService(String serviceId) {
         return tasks.byService().get(serviceId).size();
     }
 
@@ -195,10 +195,10 @@ public final class ClusterState {
      * True if the node with this id was permanently removed. Such a node is denied all access, whatever its
      * certificate.
      */
-    public boolean nodeRemoved(String id) {
+    public boolean isNodeRemoved(String id) {
         return !nodes.containsKey(id)
                 && cluster().stream()
-                        .flatMap(known -> known.getRemovedNodesList().stream())
+                        .flatMap(value -> value.getRemovedNodesList().stream())
                         .anyMatch(removed -> removed.getId().equals(id));
     }
 
@@ -208,9 +208,9 @@ public final class ClusterState {
      *
      * @param digest SHA-256 of the public key
      */
-    public boolean keyRevoked(ByteString digest) {
+    public boolean isKeyRevoked(ByteString digest) {
         return cluster().stream()
-                .flatMap(known -> known.getRevokedKeysList().stream())
+                .flatMap(value -> value.getRevokedKeysList().stream())
                 .anyMatch(revoked -> revoked.getKeyDigest().equals(digest));
     }
 
@@ -227,7 +227,7 @@ public final class ClusterState {
     }
 
     /** Returns the number of tasks on a node, including terminal ones. */
-    public int countOnNode(String nodeId) {
+    public int taskCountOnNode(String nodeId) {
         return tasks.byNode().get(nodeId).size();
     }
 
@@ -266,7 +266,7 @@ public final class ClusterState {
 
     /** Returns the current, not superseded, object with the given kind and name. */
     public Optional<NamedObject> objectNamed(NamedObject.KindCase kind, String name) {
-        return objects.named(kind, name);
+        return objects.findByName(kind, name);
     }
 
     /** Returns the named objects of all kinds, ordered by id. */
@@ -283,14 +283,14 @@ public final class ClusterState {
      * True if both states have equal named objects. Usually they share the table, and this is a single reference
      * comparison.
      */
-    public boolean hasObjectsOf(ClusterState other) {
+    public boolean hasSameObjects(ClusterState other) {
         return objects.equals(other.objects);
     }
 
     /**
      * True if both states have equal nodes. Usually they share the table, and this is a single reference comparison.
      */
-    public boolean hasNodesOf(ClusterState other) {
+    public boolean hasSameNodes(ClusterState other) {
         return nodes.equals(other.nodes);
     }
 
@@ -298,8 +298,8 @@ public final class ClusterState {
      * True if a service, its revisions, its rollout and its tasks are the same in both states. Does not compare
      * individual tasks, so false negatives are possible.
      */
-    public boolean hasServiceOf(ClusterState other, String serviceId) {
-        return tasks.sharesService(other.tasks, serviceId) && service(serviceId).equals(other.service(serviceId))
+    public boolean hasSameService(ClusterState other, String serviceId) {
+        return tasks.hasSameTasks(other.tasks, serviceId) && service(serviceId).equals(other.service(serviceId))
                 && rollout(serviceId).equals(other.rollout(serviceId))
                 && List.copyOf(revisionsOf(serviceId)).equals(List.copyOf(other.revisionsOf(serviceId)));
     }
@@ -314,10 +314,10 @@ public final class ClusterState {
      * states would otherwise diverge.
      */
     public List<Node> managersWithoutEvents() {
-        return nodes.values().stream().filter(node -> node.hasManager() && !knowsEvents(node.getManager())).toList();
+        return nodes.values().stream().filter(node -> node.hasManager() && !supportsEvents(node.getManager())).toList();
     }
 
-    static boolean knowsEvents(ManagerRole manager) {
+    static boolean supportsEvents(ManagerRole manager) {
         return FeatureLevel.of(manager.getFeatureLevel()) >= Applier.EVENTS_SINCE_LEVEL;
     }
 
@@ -383,7 +383,7 @@ public final class ClusterState {
                     "snapshot format " + header.getFormat() + " is not known; this build reads formats up to "
                             + FORMAT_WITH_LEVEL + ": install the version that wrote it");
         }
-        Applier.requireKnown("the snapshot", header.getFeatureLevel());
+        Applier.requireSupported("the snapshot", header.getFeatureLevel());
         StateDraft draft = new StateDraft(header);
         List<Task> tasks = new ArrayList<>();
         records.forEachRemaining(record -> restore(draft, tasks, record));

@@ -14,12 +14,12 @@ public record CountedResource(String name, long perNode) implements Comparable<C
             Comparator.comparing(CountedResource::name).thenComparingLong(CountedResource::perNode);
 
     /** Returns the resource that limits a service to {@code perNode} replicas on a node. */
-    static CountedResource placeFor(String serviceId, long perNode) {
+    static CountedResource replicaLimit(String serviceId, long perNode) {
         return new CountedResource('/' + serviceId, perNode);
     }
 
     /** True for a service's replica limit; false for a resource that nodes declare. */
-    public boolean isPlace() {
+    public boolean isReplicaLimit() {
         return perNode > 0;
     }
 

@@ -41,16 +41,16 @@ record EventTable(TreePMap<Long, List<Event>> byIndex, int count) {
      *
      * @param sinceMillis in state time
      */
-    EventTable newest(int most, long sinceMillis) {
-        EventTable kept = this;
-        while (kept.count > 0) {
-            List<Event> oldest = kept.byIndex.firstEntry().getValue();
-            if (kept.count <= most && oldest.getFirst().getClockMillis() >= sinceMillis) {
+    EventTable pruned(int maxCount, long sinceMillis) {
+        EventTable retained = this;
+        while (retained.count > 0) {
+            List<Event> oldest = retained.byIndex.firstEntry().getValue();
+            if (retained.count <= maxCount && oldest.getFirst().getClockMillis() >= sinceMillis) {
                 break;
             }
-            kept = new EventTable(kept.byIndex.minusFirstEntry(), kept.count - oldest.size());
+            retained = new EventTable(retained.byIndex.minusFirstEntry(), retained.count - oldest.size());
         }
-        return kept;
+        return retained;
     }
 
     Stream<Event> all() {

@@ -44,7 +44,7 @@ record MultimapIndex<V extends Comparable<V>>(TreePMap<String, TreePSet<V>> sets
     }
 
     MultimapIndex<V> minus(String key, V value) {
-        TreePSet<V> rest = Objects.requireNonNullElseGet(sets.get(key), TreePSet::<V>empty).minus(value);
-        return new MultimapIndex<>(rest.isEmpty() ? sets.minus(key) : sets.plus(key, rest));
+        TreePSet<V> remaining = Objects.requireNonNullElseGet(sets.get(key), TreePSet::<V>empty).minus(value);
+        return new MultimapIndex<>(remaining.isEmpty() ? sets.minus(key) : sets.plus(key, remaining));
     }
 }

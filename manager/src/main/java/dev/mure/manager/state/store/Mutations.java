@@ -49,12 +49,12 @@ import java.util.function.UnaryOperator;
 final class Mutations {
 
     /** Number of most recently removed nodes that are retained regardless of age. */
-    static final int REMOVED_NODES_KEPT = 1_000;
+    static final int MIN_REMOVED_NODES = 1_000;
 
     /**
      * Every removed node is retained for 91 days, because a certificate issued just before the removal is valid for 90.
      */
-    static final long REMOVAL_KEPT_MILLIS = 91L * 24 * 60 * 60 * 1000;
+    static final long REMOVED_NODE_RETENTION_MILLIS = 91L * 24 * 60 * 60 * 1000;
 
     private static final int DATA_KEY_BYTES = 32;
 
@@ -99,7 +99,7 @@ final class Mutations {
             case PUT_OBJECT -> putObject(mutation.getPutObject());
             case REMOVE_OBJECT -> removeObject(mutation.getRemoveObject());
             case SETTLE_ROUTES -> settleRoutes(mutation.getSettleRoutes());
-            case SET_NODE_CONTAINERS -> changeNode(mutation.getSetNodeContainers().getNodeId(),
+            case SET_NODE_CONTAINERS -> updateNode(mutation.getSetNodeContainers().getNodeId(),
                     node -> node.setContainers(mutation.getSetNodeContainers().getContainers()));
             case SET_MESH_NUMBER -> setMeshNumber(mutation.getSetMeshNumber());
             case SET_VIRTUAL_IPS -> setVirtualIps(mutation.getSetVirtualIps());
@@ -109,7 +109,7 @@ final class Mutations {
     }
 
     private boolean putCluster(Cluster cluster) {
-        draft.putCluster(cluster.toBuilder().setMeta(metaAfter(draft.cluster(), Cluster::getMeta)).build());
+        draft.putCluster(cluster.toBuilder().setMeta(nextMeta(draft.cluster(), Cluster::getMeta)).build());
         return true;
     }
 
@@ -145,13 +145,13 @@ final class Mutations {
                 .clearLabels()
                 .addAllLabels(put.getLabelsList())
                 .setSpecVersion(draft.index())
-                .setMeta(metaAfter(old, Node::getMeta))
+                .setMeta(nextMeta(old, Node::getMeta))
                 .build());
         return true;
     }
 
     private boolean openSession(OpenSession open) {
-        return changeNode(open.getNodeId(), node -> node.setDescription(open.getDescription())
+        return updateNode(open.getNodeId(), node -> node.setDescription(open.getDescription())
                 .setState(NodeState.NODE_STATE_READY)
                 .clearMessage()
                 .setSession(Session.newBuilder()
@@ -161,33 +161,33 @@ final class Mutations {
     }
 
     private boolean loseSession(LoseSession lose) {
-        boolean held = draft.node(lose.getNodeId())
+        boolean active = draft.node(lose.getNodeId())
                 .filter(Node::hasSession)
                 .map(Node::getSession)
                 .filter(session -> session.getId().equals(lose.getSessionId()) && session.getLostClockMillis() == 0)
                 .isPresent();
         // 0 means that the session is active, so a loss in the very first millisecond is recorded as 1.
         long now = Math.max(1, draft.clockMillis());
-        return held && changeNode(lose.getNodeId(), node -> node.getSessionBuilder()
+        return active && updateNode(lose.getNodeId(), node -> node.getSessionBuilder()
                 .setLostClockMillis(now)
                 .setEndedByAgent(lose.getEndedByAgent()));
     }
 
     private boolean setNodeState(SetNodeState set) {
-        return changeNode(set.getNodeId(), node -> node.setState(set.getState()).setMessage(set.getMessage()));
+        return updateNode(set.getNodeId(), node -> node.setState(set.getState()).setMessage(set.getMessage()));
     }
 
     private boolean setMeshNumber(SetMeshNumber set) {
-        return changeNode(set.getNodeId(), node -> node.setMeshNumber(set.getNumber()));
+        return updateNode(set.getNodeId(), node -> node.setMeshNumber(set.getNumber()));
     }
 
     private boolean setManagerRole(SetManagerRole set) {
-        if (set.hasRole() && !ClusterState.knowsEvents(set.getRole())) {
+        if (set.hasRole() && !ClusterState.supportsEvents(set.getRole())) {
             // This manager ignores events, and any member that receives its snapshot would lack them, so all members
             // drop them.
-            draft.forgetEvents();
+            draft.clearEvents();
         }
-        return changeNode(set.getNodeId(), node -> {
+        return updateNode(set.getNodeId(), node -> {
             if (set.hasRole()) {
                 node.setManager(set.getRole());
             } else {
@@ -210,14 +210,14 @@ final class Mutations {
     }
 
     private Cluster withRemoved(Cluster cluster, String nodeId) {
-        List<RemovedNode> before = cluster.getRemovedNodesList();
-        long worthless = before.stream()
-                .limit(Math.max(0, before.size() + 1 - REMOVED_NODES_KEPT))
-                .takeWhile(removed -> draft.clockMillis() - removed.getClockMillis() > REMOVAL_KEPT_MILLIS)
+        List<RemovedNode> existing = cluster.getRemovedNodesList();
+        long expiredCount = existing.stream()
+                .limit(Math.max(0, existing.size() + 1 - MIN_REMOVED_NODES))
+                .takeWhile(removed -> draft.clockMillis() - removed.getClockMillis() > REMOVED_NODE_RETENTION_MILLIS)
                 .count();
         return cluster.toBuilder()
                 .clearRemovedNodes()
-                .addAllRemovedNodes(before.subList((int) worthless, before.size()))
+                .addAllRemovedNodes(existing.subList((int) expiredCount, existing.size()))
                 .addRemovedNodes(RemovedNode.newBuilder().setId(nodeId).setClockMillis(draft.clockMillis()))
                 .build();
     }
@@ -231,7 +231,7 @@ final class Mutations {
     }
 
     private boolean leaveNode(String id) {
-        return changeNode(id, node -> node.setLeaving(true).setAvailability(Node.Availability.DRAIN));
+        return updateNode(id, node -> node.setLeaving(true).setAvailability(Node.Availability.DRAIN));
     }
 
     private boolean enrolNode(EnrolNode enrol) {
@@ -242,15 +242,15 @@ final class Mutations {
                     .setAvailability(Node.Availability.ACTIVE)
                     .build());
         }
-        return changeNode(enrol.getNodeId(), node -> node.setEnrolment(enrol.getEnrolment()));
+        return updateNode(enrol.getNodeId(), node -> node.setEnrolment(enrol.getEnrolment()));
     }
 
-    private boolean changeNode(String id, Consumer<Node.Builder> change) {
+    private boolean updateNode(String id, Consumer<Node.Builder> change) {
         Optional<Node> old = draft.node(id);
         old.ifPresent(node -> {
             Node.Builder next = node.toBuilder();
             change.accept(next);
-            draft.putNode(next.setMeta(metaAfter(old, Node::getMeta)).build());
+            draft.putNode(next.setMeta(nextMeta(old, Node::getMeta)).build());
         });
         return old.isPresent();
     }
@@ -259,7 +259,7 @@ final class Mutations {
         Optional<Service> old = draft.service(service.getId());
         draft.putService(service.toBuilder()
                 .setSpecVersion(draft.index())
-                .setMeta(metaAfter(old, Service::getMeta))
+                .setMeta(nextMeta(old, Service::getMeta))
                 .build());
         return true;
     }
@@ -269,7 +269,7 @@ final class Mutations {
         old.ifPresent(service -> draft.putService(service.toBuilder()
                 .clearVirtualIps()
                 .addAllVirtualIps(set.getAddressesList())
-                .setMeta(metaAfter(old, Service::getMeta))
+                .setMeta(nextMeta(old, Service::getMeta))
                 .build()));
         return old.isPresent();
     }
@@ -284,7 +284,7 @@ final class Mutations {
 
     private boolean putRevision(Revision revision) {
         Optional<Revision> old = draft.revision(revision.getServiceId(), revision.getNumber());
-        draft.putRevision(revision.toBuilder().setMeta(metaAfter(old, Revision::getMeta)).build());
+        draft.putRevision(revision.toBuilder().setMeta(nextMeta(old, Revision::getMeta)).build());
         return true;
     }
 
@@ -298,7 +298,7 @@ final class Mutations {
 
     private boolean putRollout(Rollout rollout) {
         Optional<Rollout> old = draft.rollout(rollout.getServiceId());
-        draft.putRollout(rollout.toBuilder().setMeta(metaAfter(old, Rollout::getMeta)).build());
+        draft.putRollout(rollout.toBuilder().setMeta(nextMeta(old, Rollout::getMeta)).build());
         return true;
     }
 
@@ -315,18 +315,18 @@ final class Mutations {
             return false;
         }
         draft.addTask(task.toBuilder()
-                .setMeta(metaAfter(Optional.<Task>empty(), Task::getMeta))
+                .setMeta(nextMeta(Optional.<Task>empty(), Task::getMeta))
                 .setDesired(task.getDesired().toBuilder().setVersion(draft.index()))
-                .setStatus(stamped(task.getStatus().toBuilder()))
+                .setStatus(stamp(task.getStatus().toBuilder()))
                 .build());
         return true;
     }
 
     private boolean setDesiredState(SetDesiredState set) {
-        return changeTask(set.getTaskId(),
-                task -> !TaskStates.before(set.getState(), task.getDesired().getState()),
+        return updateTask(set.getTaskId(),
+                task -> !TaskStates.isBefore(set.getState(), task.getDesired().getState()),
                 task -> {
-                    if (TaskStates.ended(set.getState()) && (isReached(task) || hasShutdownDelay(task))) {
+                    if (TaskStates.isTerminal(set.getState()) && (isRouted(task) || hasShutdownDelay(task))) {
                         task.setLeaving(Leaving.newBuilder()
                                 .setVersion(draft.index())
                                 .setClockMillis(draft.clockMillis())
@@ -339,9 +339,9 @@ final class Mutations {
                 });
     }
 
-    private boolean isReached(TaskOrBuilder task) {
-        return draft.service(task.getServiceId()).filter(service -> TaskStates.called(task, service)).isPresent()
-                && draft.node(task.getNodeId()).filter(node -> TaskStates.reached(task, node)).isPresent();
+    private boolean isRouted(TaskOrBuilder task) {
+        return draft.service(task.getServiceId()).filter(service -> TaskStates.isAddressable(task, service)).isPresent()
+                && draft.node(task.getNodeId()).filter(node -> TaskStates.isRoutable(task, node)).isPresent();
     }
 
     /** An explicit delay also serves proxies that use host ports. Specs can have one only from feature level 10. */
@@ -356,19 +356,19 @@ final class Mutations {
     /** Marks as changed the tasks whose stops may now be released, rather than the cluster. */
     private boolean settleRoutes(SettledRoutes settled) {
         Optional<Cluster> cluster = draft.cluster()
-                .filter(present -> Long.compareUnsigned(present.getSettledRoutes().getIndex(),
+                .filter(current -> Long.compareUnsigned(current.getSettledRoutes().getIndex(),
                         settled.getIndex()) <= 0);
-        cluster.ifPresent(present -> draft.settleRoutes(present.toBuilder().setSettledRoutes(settled).build()));
+        cluster.ifPresent(current -> draft.settleRoutes(current.toBuilder().setSettledRoutes(settled).build()));
         return cluster.isPresent();
     }
 
     private boolean assignTask(AssignTask assign) {
-        return changeTask(assign.getTaskId(),
+        return updateTask(assign.getTaskId(),
                 task -> task.getNodeId().isEmpty(),
                 task -> task.setNodeId(assign.getNodeId())
                         .addAllAddresses(assign.getAddressesList())
                         .addAllGenericResources(assign.getGenericResourcesList())
-                        .setStatus(stamped(TaskStatus.newBuilder()
+                        .setStatus(stamp(TaskStatus.newBuilder()
                                 .setState(TaskState.TASK_STATE_ASSIGNED)
                                 .setMessage("scheduler assigned task to node"))));
     }
@@ -377,33 +377,33 @@ final class Mutations {
         boolean sameSession = draft.node(observe.getNodeId())
                 .filter(node -> node.getSession().getId().equals(observe.getSessionId()))
                 .isPresent();
-        return sameSession && changeTask(observe.getTaskId(),
+        return sameSession && updateTask(observe.getTaskId(),
                 task -> task.getNodeId().equals(observe.getNodeId())
-                        && TaskStates.isNews(task.getStatus(), observe.getStatus()),
-                task -> task.setStatus(observed(task.getStatus(), observe.getStatus())));
+                        && TaskStates.isNewStatus(task.getStatus(), observe.getStatus()),
+                task -> task.setStatus(mergeStatus(task.getStatus(), observe.getStatus())));
     }
 
     /**
      * Merges a reported status into the current one, preserving the container details and the time at which the task
      * started running.
      */
-    private TaskStatus observed(TaskStatus known, TaskStatus seen) {
-        TaskStatus.Builder next = seen.toBuilder().setRunningClockMillis(known.getRunningClockMillis());
-        if (!seen.hasContainer() && known.hasContainer()) {
-            next.setContainer(known.getContainer());
+    private TaskStatus mergeStatus(TaskStatus current, TaskStatus reported) {
+        TaskStatus.Builder next = reported.toBuilder().setRunningClockMillis(current.getRunningClockMillis());
+        if (!reported.hasContainer() && current.hasContainer()) {
+            next.setContainer(current.getContainer());
         }
-        if (seen.getState() == TaskState.TASK_STATE_RUNNING && known.getState() != TaskState.TASK_STATE_RUNNING) {
+        if (reported.getState() == TaskState.TASK_STATE_RUNNING && current.getState() != TaskState.TASK_STATE_RUNNING) {
             next.setRunningClockMillis(draft.clockMillis());
         }
-        boolean sameState = known.getState() == seen.getState();
-        TaskStatus stamped = stamped(next);
+        boolean sameState = current.getState() == reported.getState();
+        TaskStatus stamped = stamp(next);
         return sameState
-                ? stamped.toBuilder().setClockMillis(known.getClockMillis()).setAt(known.getAt()).build()
+                ? stamped.toBuilder().setClockMillis(current.getClockMillis()).setAt(current.getAt()).build()
                 : stamped;
     }
 
     private boolean explainPending(ExplainPending explain) {
-        return changeTask(explain.getTaskId(),
+        return updateTask(explain.getTaskId(),
                 task -> task.getNodeId().isEmpty() && !task.getStatus().getError().equals(explain.getError()),
                 task -> task.setStatus(
                         task.getStatus().toBuilder().setError(explain.getError()).setVersion(draft.index())));
@@ -427,32 +427,32 @@ final class Mutations {
     }
 
     private boolean orphanTask(OrphanTask orphan) {
-        return changeTask(orphan.getTaskId(),
-                task -> !TaskStates.ended(task) && nodeIsLost(task.getNodeId()),
-                task -> task.setStatus(observed(task.getStatus(), TaskStatus.newBuilder()
+        return updateTask(orphan.getTaskId(),
+                task -> !TaskStates.isTerminal(task) && isNodeLost(task.getNodeId()),
+                task -> task.setStatus(mergeStatus(task.getStatus(), TaskStatus.newBuilder()
                         .setState(TaskState.TASK_STATE_ORPHANED)
                         .setMessage("orphaned")
                         .setError(orphan.getError())
                         .build())));
     }
 
-    private boolean nodeIsLost(String nodeId) {
+    private boolean isNodeLost(String nodeId) {
         return draft.node(nodeId).map(node -> node.getState() == NodeState.NODE_STATE_DOWN).orElse(true);
     }
 
-    private boolean changeTask(String id, Predicate<Task> guard, UnaryOperator<Task.Builder> change) {
+    private boolean updateTask(String id, Predicate<Task> guard, UnaryOperator<Task.Builder> change) {
         Optional<Task> old = draft.task(id).filter(guard);
-        old.ifPresent(task -> draft.changeTask(task,
-                change.apply(task.toBuilder()).setMeta(metaAfter(old, Task::getMeta)).build()));
+        old.ifPresent(task -> draft.replaceTask(task,
+                change.apply(task.toBuilder()).setMeta(nextMeta(old, Task::getMeta)).build()));
         return old.isPresent();
     }
 
     private boolean putObject(NamedObject object) {
         draft.objectNamed(object.getKindCase(), object.getName())
-                .filter(before -> !object.getSuperseded() && !before.getId().equals(object.getId()))
-                .ifPresent(before -> draft.putObject(before.toBuilder().setSuperseded(true).build()));
+                .filter(existing -> !object.getSuperseded() && !existing.getId().equals(object.getId()))
+                .ifPresent(existing -> draft.putObject(existing.toBuilder().setSuperseded(true).build()));
         draft.putObject(object.toBuilder()
-                .setMeta(metaAfter(draft.object(object.getId()), NamedObject::getMeta))
+                .setMeta(nextMeta(draft.object(object.getId()), NamedObject::getMeta))
                 .build());
         return true;
     }
@@ -465,11 +465,11 @@ final class Mutations {
         return exists;
     }
 
-    private TaskStatus stamped(TaskStatus.Builder status) {
+    private TaskStatus stamp(TaskStatus.Builder status) {
         return status.setVersion(draft.index()).setClockMillis(draft.clockMillis()).setAt(draft.wallTime()).build();
     }
 
-    private <T extends Message> Meta metaAfter(Optional<T> old, Function<T, Meta> metaOf) {
+    private <T extends Message> Meta nextMeta(Optional<T> old, Function<T, Meta> metaOf) {
         Meta.Builder meta = old.map(metaOf)
                 .map(Meta::toBuilder)
                 .orElseGet(() -> Meta.newBuilder().setCreatedVersion(draft.index()).setCreatedAt(draft.wallTime()));

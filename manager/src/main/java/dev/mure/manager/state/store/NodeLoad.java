@@ -58,8 +58,8 @@ public final class NodeLoad {
     }
 
     /** Returns the amount of a resource that tasks hold, or wait to take over from one another. */
-    public long counted(CountedResource what) {
-        return counted.getOrDefault(what, 0L);
+    public long counted(CountedResource resource) {
+        return counted.getOrDefault(resource, 0L);
     }
 
     /** Returns the slots that have more than one non-terminal task on this node. */
@@ -79,31 +79,31 @@ public final class NodeLoad {
         return with(demand, -1);
     }
 
-    NodeLoad sharing(SharedSlot slot) {
+    NodeLoad withSharedSlot(SharedSlot slot) {
         return new NodeLoad(live, nanoCpus, memoryBytes, holders, counted, sharedSlots.plus(slot));
     }
 
-    NodeLoad notSharing(SharedSlot slot) {
+    NodeLoad withoutSharedSlot(SharedSlot slot) {
         return new NodeLoad(live, nanoCpus, memoryBytes, holders, counted, sharedSlots.minus(slot));
     }
 
-    boolean isNone() {
+    boolean isEmpty() {
         return live == 0 && nanoCpus == 0 && memoryBytes == 0 && holders.isEmpty() && counted.isEmpty()
                 && sharedSlots.isEmpty();
     }
 
-    private NodeLoad with(ResourceDemand demand, int times) {
-        TreePMap<HostPort, Integer> next = holders;
+    private NodeLoad with(ResourceDemand demand, int factor) {
+        TreePMap<HostPort, Integer> nextHolders = holders;
         for (HostPort port : demand.ports()) {
-            int count = Objects.requireNonNullElse(next.get(port), 0) + times;
-            next = count == 0 ? next.minus(port) : next.plus(port, count);
+            int count = Objects.requireNonNullElse(nextHolders.get(port), 0) + factor;
+            nextHolders = count == 0 ? nextHolders.minus(port) : nextHolders.plus(port, count);
         }
         TreePMap<CountedResource, Long> more = counted;
-        for (Map.Entry<CountedResource, Long> wanted : demand.counted().entrySet()) {
-            long count = counted(wanted.getKey()) + times * wanted.getValue();
-            more = count == 0 ? more.minus(wanted.getKey()) : more.plus(wanted.getKey(), count);
+        for (Map.Entry<CountedResource, Long> demanded : demand.counted().entrySet()) {
+            long count = counted(demanded.getKey()) + factor * demanded.getValue();
+            more = count == 0 ? more.minus(demanded.getKey()) : more.plus(demanded.getKey(), count);
         }
-        return new NodeLoad(live, nanoCpus + times * demand.nanoCpus(), memoryBytes + times * demand.memoryBytes(),
-                next, more, sharedSlots);
+        return new NodeLoad(live, nanoCpus + factor * demand.nanoCpus(), memoryBytes + factor * demand.memoryBytes(),
+                nextHolders, more, sharedSlots);
     }
 }

@@ -35,7 +35,7 @@ record ObjectTable(TreePMap<String, NamedObject> byId, TreePMap<NameKey, String>
     }
 
     /** Never returns a superseded object. */
-    Optional<NamedObject> named(KindCase kind, String name) {
+    Optional<NamedObject> findByName(KindCase kind, String name) {
         return Optional.ofNullable(idsByName.get(NameKey.of(kind, name))).flatMap(this::find);
     }
 
@@ -57,7 +57,7 @@ record ObjectTable(TreePMap<String, NamedObject> byId, TreePMap<NameKey, String>
 
     private TreePMap<NameKey, String> namesWithout(String id) {
         return find(id)
-                .map(present -> NameKey.of(present.getKindCase(), present.getName()))
+                .map(existing -> NameKey.of(existing.getKindCase(), existing.getName()))
                 .filter(name -> id.equals(idsByName.get(name)))
                 .map(idsByName::minus)
                 .orElse(idsByName);

@@ -12,7 +12,7 @@ import org.pcollections.TreePMap;
  */
 record RequestTable(TreePMap<String, RequestRecord> byId, TreePMap<Long, RequestRecord> byIndex, long horizon) {
 
-    static RequestTable after(long horizon) {
+    static RequestTable emptyWithHorizon(long horizon) {
         return new RequestTable(TreePMap.empty(), TreePMap.empty(), horizon);
     }
 
@@ -30,16 +30,16 @@ record RequestTable(TreePMap<String, RequestRecord> byId, TreePMap<Long, Request
      *
      * @param sinceMillis in state time
      */
-    RequestTable newest(int most, long sinceMillis) {
-        RequestTable kept = this;
-        while (!kept.byIndex.isEmpty()) {
-            RequestRecord oldest = kept.byIndex.firstEntry().getValue();
-            if (kept.byId.size() <= most && oldest.getClockMillis() >= sinceMillis) {
+    RequestTable pruned(int maxCount, long sinceMillis) {
+        RequestTable retained = this;
+        while (!retained.byIndex.isEmpty()) {
+            RequestRecord oldest = retained.byIndex.firstEntry().getValue();
+            if (retained.byId.size() <= maxCount && oldest.getClockMillis() >= sinceMillis) {
                 break;
             }
-            kept = new RequestTable(kept.byId.minus(oldest.getId()), kept.byIndex.minus(oldest.getIndex()),
+            retained = new RequestTable(retained.byId.minus(oldest.getId()), retained.byIndex.minus(oldest.getIndex()),
                     oldest.getIndex());
         }
-        return kept;
+        return retained;
     }
 }

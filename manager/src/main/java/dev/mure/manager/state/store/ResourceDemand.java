@@ -39,13 +39,13 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
                 }
             }
         }
-        SortedMap<CountedResource, Long> counted = counted(serviceId, spec);
+        SortedMap<CountedResource, Long> counted = countedResources(serviceId, spec);
         return reserved.getNanoCpus() == 0 && reserved.getMemoryBytes() == 0 && ports.isEmpty() && counted.isEmpty()
                 ? NONE
                 : new ResourceDemand(reserved.getNanoCpus(), reserved.getMemoryBytes(), ports, counted);
     }
 
-    private static SortedMap<CountedResource, Long> counted(String serviceId, TaskSpec spec) {
+    private static SortedMap<CountedResource, Long> countedResources(String serviceId, TaskSpec spec) {
         int perNode = spec.getPlacement().getMaxReplicas();
         ResourceAmounts reserved = spec.getResources().getReservations();
         if (perNode == 0 && reserved.getGenericResourcesCount() == 0) {
@@ -53,7 +53,7 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
         }
         SortedMap<CountedResource, Long> counted = new TreeMap<>();
         if (perNode != 0) {
-            counted.put(CountedResource.placeFor(serviceId, Integer.toUnsignedLong(perNode)), 1L);
+            counted.put(CountedResource.replicaLimit(serviceId, Integer.toUnsignedLong(perNode)), 1L);
         }
         for (GenericResource resource : reserved.getGenericResourcesList()) {
             if (resource.hasNamedResourceSpec()) {
@@ -68,37 +68,37 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
 
     /** Returns the demand of running both concurrently. */
     public ResourceDemand plus(ResourceDemand other) {
-        return new ResourceDemand(nanoCpus + other.nanoCpus, memoryBytes + other.memoryBytes, either(other),
-                merged(other, Long::sum));
+        return new ResourceDemand(nanoCpus + other.nanoCpus, memoryBytes + other.memoryBytes, unionOfPorts(other),
+                mergeCounted(other, Long::sum));
     }
 
     /** Returns this demand without another that is part of it. */
     public ResourceDemand minus(ResourceDemand part) {
-        SortedSet<HostPort> rest = new TreeSet<>(ports);
-        rest.removeAll(part.ports);
-        return new ResourceDemand(nanoCpus - part.nanoCpus, memoryBytes - part.memoryBytes, rest,
-                merged(part, (all, some) -> all - some));
+        SortedSet<HostPort> remaining = new TreeSet<>(ports);
+        remaining.removeAll(part.ports);
+        return new ResourceDemand(nanoCpus - part.nanoCpus, memoryBytes - part.memoryBytes, remaining,
+                mergeCounted(part, (total, subtracted) -> total - subtracted));
     }
 
     /** Returns the demand of running one after the other, never concurrently. */
     public ResourceDemand max(ResourceDemand other) {
-        return new ResourceDemand(Math.max(nanoCpus, other.nanoCpus), Math.max(memoryBytes, other.memoryBytes), either(other),
-                merged(other, Math::max));
+        return new ResourceDemand(Math.max(nanoCpus, other.nanoCpus), Math.max(memoryBytes, other.memoryBytes), unionOfPorts(other),
+                mergeCounted(other, Math::max));
     }
 
-    private SortedSet<HostPort> either(ResourceDemand other) {
-        SortedSet<HostPort> either = new TreeSet<>(ports);
-        either.addAll(other.ports);
-        return either;
+    private SortedSet<HostPort> unionOfPorts(ResourceDemand other) {
+        SortedSet<HostPort> union = new TreeSet<>(ports);
+        union.addAll(other.ports);
+        return union;
     }
 
-    private SortedMap<CountedResource, Long> merged(ResourceDemand other, LongBinaryOperator rule) {
+    private SortedMap<CountedResource, Long> mergeCounted(ResourceDemand other, LongBinaryOperator operator) {
         if (counted.isEmpty() && other.counted.isEmpty()) {
             return counted;
         }
         SortedMap<CountedResource, Long> merged = new TreeMap<>(counted);
-        other.counted.keySet().forEach(what -> merged.putIfAbsent(what, 0L));
-        merged.replaceAll((what, count) -> rule.applyAsLong(count, other.counted.getOrDefault(what, 0L)));
+        other.counted.keySet().forEach(resource -> merged.putIfAbsent(resource, 0L));
+        merged.replaceAll((resource, count) -> operator.applyAsLong(count, other.counted.getOrDefault(resource, 0L)));
         return merged;
     }
 }

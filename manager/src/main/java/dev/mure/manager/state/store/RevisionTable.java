@@ -40,7 +40,7 @@ record RevisionTable(TreePMap<String, TreePMap<Long, Revision>> byService) {
     }
 
     RevisionTable minus(String serviceId, long number) {
-        TreePMap<Long, Revision> rest = of(serviceId).minus(number);
-        return new RevisionTable(rest.isEmpty() ? byService.minus(serviceId) : byService.plus(serviceId, rest));
+        TreePMap<Long, Revision> remaining = of(serviceId).minus(number);
+        return new RevisionTable(remaining.isEmpty() ? byService.minus(serviceId) : byService.plus(serviceId, remaining));
     }
 }

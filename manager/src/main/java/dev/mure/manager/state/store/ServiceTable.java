@@ -19,7 +19,7 @@ record ServiceTable(TreePMap<String, Service> byId, TreePMap<String, String> ids
     }
 
     /** Ignores case; never returns a removed service. */
-    Optional<Service> named(String name) {
+    Optional<Service> findByName(String name) {
         return Optional.ofNullable(idsByName.get(nameKey(name))).flatMap(this::find);
     }
 
@@ -39,7 +39,7 @@ record ServiceTable(TreePMap<String, Service> byId, TreePMap<String, String> ids
      */
     private TreePMap<String, String> namesWithout(String id) {
         return find(id)
-                .map(present -> nameKey(present.getName()))
+                .map(existing -> nameKey(existing.getName()))
                 .filter(name -> id.equals(idsByName.get(name)))
                 .map(idsByName::minus)
                 .orElse(idsByName);

@@ -20,26 +20,26 @@ import java.util.TreeSet;
  * @param events true if there are new user-visible events
  */
 public record StateDelta(boolean restored, boolean cluster, SortedSet<String> nodes, SortedSet<String> services,
-        SortedSet<String> tasks, SortedSet<String> objects, SortedMap<String, String> forgotten, boolean events) {
+        SortedSet<String> tasks, SortedSet<String> objects, SortedMap<String, String> removedTasks, boolean events) {
 
     /** Nothing changed. */
     public static final StateDelta NONE = new Builder().build();
 
     /** Everything may have changed. */
     public static final StateDelta RESTORED =
-            new StateDelta(true, true, NONE.nodes, NONE.services, NONE.tasks, NONE.objects, NONE.forgotten, true);
+            new StateDelta(true, true, NONE.nodes, NONE.services, NONE.tasks, NONE.objects, NONE.removedTasks, true);
 
     public StateDelta {
         nodes = Collections.unmodifiableSortedSet(nodes);
         services = Collections.unmodifiableSortedSet(services);
         tasks = Collections.unmodifiableSortedSet(tasks);
         objects = Collections.unmodifiableSortedSet(objects);
-        forgotten = Collections.unmodifiableSortedMap(forgotten);
+        removedTasks = Collections.unmodifiableSortedMap(removedTasks);
     }
 
     public boolean isEmpty() {
         return !restored && !cluster && nodes.isEmpty() && services.isEmpty() && tasks.isEmpty() && objects.isEmpty()
-                && forgotten.isEmpty() && !events;
+                && removedTasks.isEmpty() && !events;
     }
 
     /** Returns the union of this delta and the one that follows it. */
@@ -53,10 +53,10 @@ public record StateDelta(boolean restored, boolean cluster, SortedSet<String> no
         if (next.isEmpty()) {
             return this;
         }
-        Builder both = new Builder();
-        both.add(this);
-        both.add(next);
-        return both.build();
+        Builder merged = new Builder();
+        merged.add(this);
+        merged.add(next);
+        return merged.build();
     }
 
     /** Collects changes while a batch is applied. */
@@ -66,40 +66,40 @@ public record StateDelta(boolean restored, boolean cluster, SortedSet<String> no
         private final TreeSet<String> services = new TreeSet<>();
         private final TreeSet<String> tasks = new TreeSet<>();
         private final TreeSet<String> objects = new TreeSet<>();
-        private final TreeMap<String, String> forgotten = new TreeMap<>();
+        private final TreeMap<String, String> removedTasks = new TreeMap<>();
         private boolean events;
 
-        void cluster() {
+        void markCluster() {
             cluster = true;
         }
 
-        void node(String id) {
+        void markNode(String id) {
             nodes.add(id);
         }
 
-        void service(String id) {
+        void markService(String id) {
             if (!id.isEmpty()) {
                 services.add(id);
             }
         }
 
-        void task(String id, String serviceId) {
+        void markTask(String id, String serviceId) {
             tasks.add(id);
-            forgotten.remove(id);
-            service(serviceId);
+            removedTasks.remove(id);
+            markService(serviceId);
         }
 
-        void object(String id) {
+        void markObject(String id) {
             objects.add(id);
         }
 
-        void forgotten(String id, String nodeId, String serviceId) {
+        void markTaskRemoved(String id, String nodeId, String serviceId) {
             tasks.remove(id);
-            forgotten.put(id, nodeId);
-            service(serviceId);
+            removedTasks.put(id, nodeId);
+            markService(serviceId);
         }
 
-        void events() {
+        void markEvents() {
             events = true;
         }
 
@@ -110,14 +110,14 @@ public record StateDelta(boolean restored, boolean cluster, SortedSet<String> no
             services.addAll(delta.services);
             objects.addAll(delta.objects);
             tasks.addAll(delta.tasks);
-            forgotten.keySet().removeAll(delta.tasks);
-            tasks.removeAll(delta.forgotten.keySet());
-            forgotten.putAll(delta.forgotten);
+            removedTasks.keySet().removeAll(delta.tasks);
+            tasks.removeAll(delta.removedTasks.keySet());
+            removedTasks.putAll(delta.removedTasks);
         }
 
         StateDelta build() {
             return new StateDelta(false, cluster, new TreeSet<>(nodes), new TreeSet<>(services), new TreeSet<>(tasks),
-                    new TreeSet<>(objects), new TreeMap<>(forgotten), events);
+                    new TreeSet<>(objects), new TreeMap<>(removedTasks), events);
         }
     }
 }

@@ -60,7 +60,7 @@ final class StateDraft {
         index = header.getSequence();
         clockMillis = header.getClockMillis();
         wallTime = header.getWallTime();
-        requests = RequestTable.after(header.getRequestHorizon());
+        requests = RequestTable.emptyWithHorizon(header.getRequestHorizon());
     }
 
     /** Returns the draft's current state. */
@@ -109,8 +109,8 @@ final class StateDraft {
         return services.find(id);
     }
 
-    boolean nameTaken(String name) {
-        return services.named(name).isPresent();
+    boolean isServiceNameTaken(String name) {
+        return services.findByName(name).isPresent();
     }
 
     Optional<Revision> revision(String serviceId, long number) {
@@ -131,7 +131,7 @@ final class StateDraft {
 
     void putCluster(Cluster value) {
         cluster = Optional.of(value);
-        delta.cluster();
+        delta.markCluster();
     }
 
     /**
@@ -140,27 +140,27 @@ final class StateDraft {
      */
     void settleRoutes(Cluster value) {
         cluster = Optional.of(value);
-        tasks.leavingTasks().forEach(task -> delta.task(task.getId(), task.getServiceId()));
+        tasks.leavingTasks().forEach(task -> delta.markTask(task.getId(), task.getServiceId()));
     }
 
     void putNode(Node node) {
         nodes = nodes.plus(node.getId(), node);
-        delta.node(node.getId());
+        delta.markNode(node.getId());
     }
 
     void removeNode(String id) {
         nodes = nodes.minus(id);
-        delta.node(id);
+        delta.markNode(id);
     }
 
     void putService(Service service) {
         services = services.plus(service);
-        delta.service(service.getId());
+        delta.markService(service.getId());
     }
 
     void removeService(String id) {
         services = services.minus(id);
-        delta.service(id);
+        delta.markService(id);
     }
 
     void putRevision(Revision revision) {
@@ -172,30 +172,30 @@ final class StateDraft {
     }
 
     /** A revision's demand never changes in practice, but the node loads must stay correct whatever is applied. */
-    private void replaceRevisions(RevisionTable next, String serviceId, long changed) {
-        ResourceDemand before = revisions.demand(serviceId, changed);
-        ResourceDemand after = next.demand(serviceId, changed);
+    private void replaceRevisions(RevisionTable next, String serviceId, long number) {
+        ResourceDemand before = revisions.demand(serviceId, number);
+        ResourceDemand after = next.demand(serviceId, number);
         revisions = next;
         if (!before.equals(after)) {
-            tasks = tasks.exchangeDemand(serviceId, changed, before, after);
+            tasks = tasks.replaceDemand(serviceId, number, before, after);
         }
-        delta.service(serviceId);
+        delta.markService(serviceId);
     }
 
     void putRollout(Rollout rollout) {
         rollouts = rollouts.plus(rollout.getServiceId(), rollout);
-        delta.service(rollout.getServiceId());
+        delta.markService(rollout.getServiceId());
     }
 
     void removeRollout(String serviceId) {
         rollouts = rollouts.minus(serviceId);
-        delta.service(serviceId);
+        delta.markService(serviceId);
     }
 
     /** Adds a task that does not exist yet. */
     void addTask(Task task) {
         tasks = tasks.plus(task, this::demandOf);
-        delta.task(task.getId(), task.getServiceId());
+        delta.markTask(task.getId(), task.getServiceId());
     }
 
     /** Adds all tasks of a snapshot in bulk. The draft must have no tasks yet, but must have their revisions. */
@@ -204,14 +204,14 @@ final class StateDraft {
     }
 
     /** Replaces an existing task with its next version, which has the same id, service, slot and creation version. */
-    void changeTask(Task before, Task after) {
-        tasks = tasks.exchange(before, after, this::demandOf);
-        delta.task(after.getId(), after.getServiceId());
+    void replaceTask(Task before, Task after) {
+        tasks = tasks.replace(before, after, this::demandOf);
+        delta.markTask(after.getId(), after.getServiceId());
     }
 
     void removeTask(Task task) {
         tasks = tasks.minus(task, this::demandOf);
-        delta.forgotten(task.getId(), task.getNodeId(), task.getServiceId());
+        delta.markTaskRemoved(task.getId(), task.getNodeId(), task.getServiceId());
     }
 
     private ResourceDemand demandOf(Task task) {
@@ -223,34 +223,34 @@ final class StateDraft {
     }
 
     Optional<NamedObject> objectNamed(NamedObject.KindCase kind, String name) {
-        return objects.named(kind, name);
+        return objects.findByName(kind, name);
     }
 
     void putObject(NamedObject object) {
         objects = objects.plus(object);
-        delta.object(object.getId());
+        delta.markObject(object.getId());
     }
 
     void removeObject(String id) {
         objects = objects.minus(id);
-        delta.object(id);
+        delta.markObject(id);
     }
 
     /** Adds the transaction's events, and evicts the oldest beyond the maximum count or age (in state time). */
-    void addEvents(List<Event> caused, int most, long maxAgeMillis) {
-        List<Event> stamped = caused.stream()
+    void addEvents(List<Event> newEvents, int maxCount, long maxAgeMillis) {
+        List<Event> stamped = newEvents.stream()
                 .map(event -> event.toBuilder().setIndex(index).setClockMillis(clockMillis).setAt(wallTime).build())
                 .toList();
-        events = events.plus(index, stamped).newest(most, clockMillis - maxAgeMillis);
-        delta.events();
+        events = events.plus(index, stamped).pruned(maxCount, clockMillis - maxAgeMillis);
+        delta.markEvents();
     }
 
-    void forgetEvents() {
+    void clearEvents() {
         events = EventTable.EMPTY;
     }
 
-    void restoreEvents(List<Event> kept) {
-        events = EventTable.of(kept);
+    void restoreEvents(List<Event> restored) {
+        events = EventTable.of(restored);
     }
 
     void putRequest(RequestRecord request) {
@@ -258,7 +258,7 @@ final class StateDraft {
     }
 
     /** Evicts the oldest request ids beyond the maximum count or age (in state time). */
-    void expireRequests(int most, long maxAgeMillis) {
-        requests = requests.newest(most, clockMillis - maxAgeMillis);
+    void expireRequests(int maxCount, long maxAgeMillis) {
+        requests = requests.pruned(maxCount, clockMillis - maxAgeMillis);
     }
 }

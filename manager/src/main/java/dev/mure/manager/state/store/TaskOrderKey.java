@@ -15,12 +15,12 @@ record TaskOrderKey(int slot, long createdVersion, String taskId, Task task) imp
     }
 
     /** Returns a key that sorts before every task of the slot. */
-    static TaskOrderKey before(int slot) {
+    static TaskOrderKey lowerBound(int slot) {
         return new TaskOrderKey(slot, Long.MIN_VALUE, "", Task.getDefaultInstance());
     }
 
     /** Returns a key that sorts after every task of the slot. */
-    static TaskOrderKey after(int slot) {
+    static TaskOrderKey upperBound(int slot) {
         return new TaskOrderKey(slot, Long.MAX_VALUE, "", Task.getDefaultInstance());
     }
 

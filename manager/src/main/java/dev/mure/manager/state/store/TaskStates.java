@@ -14,17 +14,17 @@ public final class TaskStates {
     private TaskStates() {}
 
     /** True if a task in this observed state will never run again. */
-    public static boolean ended(TaskState observed) {
+    public static boolean isTerminal(TaskState observed) {
         return observed.getNumber() > TaskState.TASK_STATE_RUNNING_VALUE;
     }
 
     /** True if the task's observed state is terminal. */
-    public static boolean ended(Task task) {
-        return ended(task.getStatus().getState());
+    public static boolean isTerminal(Task task) {
+        return isTerminal(task.getStatus().getState());
     }
 
     /** True if the task's observed state is RUNNING, whatever its desired state. */
-    public static boolean running(Task task) {
+    public static boolean isRunning(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
     }
 
@@ -32,7 +32,7 @@ public final class TaskStates {
      * True if the task's desired state is at most RUNNING: it is to be prepared or run, not stopped or removed. It may
      * have terminated nevertheless.
      */
-    public static boolean wanted(Task task) {
+    public static boolean isDesired(Task task) {
         return task.getDesired().getState().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE;
     }
 
@@ -40,31 +40,31 @@ public final class TaskStates {
      * True if a status reported by an agent changes the current one. States never move backwards, and a task that stays
      * in a terminal state is not updated.
      */
-    public static boolean isNews(TaskStatus known, TaskStatus seen) {
-        if (known.getState() == seen.getState()) {
-            return !ended(known.getState())
-                    && !(known.getMessage().equals(seen.getMessage())
-                            && known.getError().equals(seen.getError())
-                            && (!seen.hasContainer() || known.getContainer().equals(seen.getContainer())));
+    public static boolean isNewStatus(TaskStatus current, TaskStatus reported) {
+        if (current.getState() == reported.getState()) {
+            return !isTerminal(current.getState())
+                    && !(current.getMessage().equals(reported.getMessage())
+                            && current.getError().equals(reported.getError())
+                            && (!reported.hasContainer() || current.getContainer().equals(reported.getContainer())));
         }
-        return before(known.getState(), seen.getState());
+        return isBefore(current.getState(), reported.getState());
     }
 
     /** True if the task uses capacity on a node: it is assigned and not terminal, whatever its desired state. */
-    public static boolean occupies(Task task) {
-        return !task.getNodeId().isEmpty() && !ended(task);
+    public static boolean occupiesNode(Task task) {
+        return !task.getNodeId().isEmpty() && !isTerminal(task);
     }
 
     /** True if the task uses capacity on a node and is still desired. */
-    public static boolean live(Task task) {
-        return occupies(task) && wanted(task);
+    public static boolean isLive(Task task) {
+        return occupiesNode(task) && isDesired(task);
     }
 
     /**
      * True if clients can address the task: its service publishes ports on every node, or the task has network
      * addresses.
      */
-    public static boolean called(TaskOrBuilder task, Service service) {
+    public static boolean isAddressable(TaskOrBuilder task, Service service) {
         return service.getEndpoint().getPortsCount() > 0 || task.getAddressesCount() > 0;
     }
 
@@ -75,24 +75,24 @@ public final class TaskStates {
      *
      * @param node the task's node
      */
-    public static boolean reached(TaskOrBuilder task, Node node) {
+    public static boolean isRoutable(TaskOrBuilder task, Node node) {
         return task.getStatus().getState() == TaskState.TASK_STATE_RUNNING
                 && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && !node.getDescription().getTrafficAddress().isEmpty();
     }
 
     /** True if a node proxies connections, to local and remote tasks. */
-    public static boolean passesOn(Node node) {
+    public static boolean isProxying(Node node) {
         return node.getState() == NodeState.NODE_STATE_READY && !node.getDescription().getTrafficAddress().isEmpty();
     }
 
     /** True if the task has left the routes in order to stop, and has not terminated yet. */
-    static boolean leaving(Task task) {
-        return task.hasLeaving() && !ended(task);
+    static boolean isLeaving(Task task) {
+        return task.hasLeaving() && !isTerminal(task);
     }
 
     /** True if {@code a} comes before {@code b} in the order of states. */
-    public static boolean before(TaskState a, TaskState b) {
+    public static boolean isBefore(TaskState a, TaskState b) {
         return a.getNumber() < b.getNumber();
     }
 }

@@ -38,7 +38,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         NavigableSet<String> withoutNode = new TreeSet<>();
         tasks.stream().filter(TaskTable::isUnassigned).map(Task::getId).forEach(withoutNode::add);
         NavigableSet<String> leaving = new TreeSet<>();
-        tasks.stream().filter(TaskStates::leaving).map(Task::getId).forEach(leaving::add);
+        tasks.stream().filter(TaskStates::isLeaving).map(Task::getId).forEach(leaving::add);
         TaskTable table = new TaskTable(TreePMap.fromSortedMap(byId),
                 tasks.stream().collect(toIndex(Task::getServiceId, TaskOrderKey::of)),
                 tasks.stream()
@@ -46,7 +46,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
                         .collect(toIndex(Task::getNodeId, Task::getId)),
                 TreePSet.fromSortedSet(withoutNode), TreePSet.fromSortedSet(leaving), NodeLoads.EMPTY);
         for (Task task : tasks) {
-            table = table.loaded(task, demands);
+            table = table.withLoad(task, demands);
         }
         return table;
     }
@@ -57,12 +57,12 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
 
     /** Returns a service's tasks, ordered by slot, then oldest first. */
     List<Task> ofService(String serviceId) {
-        return tasksAt(byService.get(serviceId));
+        return toTasks(byService.get(serviceId));
     }
 
     /** Returns a slot's tasks, oldest first. */
     List<Task> ofSlot(String serviceId, int slot) {
-        return tasksAt(slot(serviceId, slot));
+        return toTasks(slotKeys(serviceId, slot));
     }
 
     /**
@@ -70,63 +70,63 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
      * a new set of the service's tasks.
      */
     @SuppressWarnings("ReferenceEquality")
-    boolean sharesService(TaskTable other, String serviceId) {
+    boolean hasSameTasks(TaskTable other, String serviceId) {
         return byService.sets().get(serviceId) == other.byService.sets().get(serviceId);
     }
 
     /** Returns a node's tasks, ordered by id. */
     List<Task> onNode(String nodeId) {
-        return existing(byNode.get(nodeId));
+        return findAll(byNode.get(nodeId));
     }
 
     /** Returns the tasks that have no node and are still desired, ordered by id. */
     List<Task> unassigned() {
-        return existing(withoutNode);
+        return findAll(withoutNode);
     }
 
     /** Returns the tasks that have left the routes and not terminated, ordered by id. */
     List<Task> leavingTasks() {
-        return existing(leaving);
+        return findAll(leaving);
     }
 
     /** Returns a table with a task that does not exist yet. */
     TaskTable plus(Task task, Function<Task, ResourceDemand> demands) {
         return with(byId.plus(task.getId(), task), byService.plus(task.getServiceId(), TaskOrderKey.of(task)))
-                .placed(task)
-                .loaded(task, demands);
+                .withPlacement(task)
+                .withLoad(task, demands);
     }
 
     /**
      * Returns a table with a task replaced by its next version, which has the same id, service, slot and creation
      * version.
      */
-    TaskTable exchange(Task before, Task after, Function<Task, ResourceDemand> demands) {
+    TaskTable replace(Task before, Task after, Function<Task, ResourceDemand> demands) {
         TaskTable next = with(byId.plus(after.getId(), after), byService
                 .minus(before.getServiceId(), TaskOrderKey.of(before))
                 .plus(after.getServiceId(), TaskOrderKey.of(after)));
-        if (!inSamePlace(before, after)) {
-            next = next.displaced(before).placed(after);
+        if (!hasSamePlacement(before, after)) {
+            next = next.withoutPlacement(before).withPlacement(after);
         }
-        if (TaskStates.leaving(before) != TaskStates.leaving(after)) {
+        if (TaskStates.isLeaving(before) != TaskStates.isLeaving(after)) {
             next = next.withLeaving(
-                    TaskStates.leaving(after) ? leaving.plus(after.getId()) : leaving.minus(after.getId()));
+                    TaskStates.isLeaving(after) ? leaving.plus(after.getId()) : leaving.minus(after.getId()));
         }
-        return NodeLoads.weighSame(before, after) ? next : next.unloaded(before, demands).loaded(after, demands);
+        return NodeLoads.hasSameLoad(before, after) ? next : next.withoutLoad(before, demands).withLoad(after, demands);
     }
 
     TaskTable minus(Task task, Function<Task, ResourceDemand> demands) {
         return with(byId.minus(task.getId()), byService.minus(task.getServiceId(), TaskOrderKey.of(task)))
-                .displaced(task)
+                .withoutPlacement(task)
                 .withLeaving(leaving.minus(task.getId()))
-                .unloaded(task, demands);
+                .withoutLoad(task, demands);
     }
 
     /** Returns a table in which the tasks of a revision have a different resource demand. */
-    TaskTable exchangeDemand(String serviceId, long revision, ResourceDemand before, ResourceDemand after) {
+    TaskTable replaceDemand(String serviceId, long revision, ResourceDemand before, ResourceDemand after) {
         NodeLoads next = loads;
         for (TaskOrderKey key : byService.get(serviceId)) {
-            if (key.task().getRevision() == revision && NodeLoads.weighs(key.task())) {
-                next = next.exchange(key.task(), before, after);
+            if (key.task().getRevision() == revision && NodeLoads.countsTowardLoad(key.task())) {
+                next = next.replaceDemand(key.task(), before, after);
             }
         }
         return with(next);
@@ -145,15 +145,15 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
     }
 
     /** True if the node indexes need no update, as after most changes, which only affect the status. */
-    private static boolean inSamePlace(Task before, Task after) {
-        return before.getNodeId().equals(after.getNodeId()) && TaskStates.wanted(before) == TaskStates.wanted(after);
+    private static boolean hasSamePlacement(Task before, Task after) {
+        return before.getNodeId().equals(after.getNodeId()) && TaskStates.isDesired(before) == TaskStates.isDesired(after);
     }
 
     private static boolean isUnassigned(Task task) {
-        return task.getNodeId().isEmpty() && TaskStates.wanted(task);
+        return task.getNodeId().isEmpty() && TaskStates.isDesired(task);
     }
 
-    private TaskTable placed(Task task) {
+    private TaskTable withPlacement(Task task) {
         if (!task.getNodeId().isEmpty()) {
             return new TaskTable(byId, byService, byNode.plus(task.getNodeId(), task.getId()), withoutNode, leaving,
                     loads);
@@ -163,39 +163,39 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
                 : this;
     }
 
-    private TaskTable displaced(Task task) {
+    private TaskTable withoutPlacement(Task task) {
         return task.getNodeId().isEmpty()
                 ? new TaskTable(byId, byService, byNode, withoutNode.minus(task.getId()), leaving, loads)
                 : new TaskTable(byId, byService, byNode.minus(task.getNodeId(), task.getId()), withoutNode, leaving,
                         loads);
     }
 
-    private TaskTable loaded(Task task, Function<Task, ResourceDemand> demands) {
-        return NodeLoads.weighs(task) ? with(loads.plus(task, demands.apply(task), siblings(task))) : this;
+    private TaskTable withLoad(Task task, Function<Task, ResourceDemand> demands) {
+        return NodeLoads.countsTowardLoad(task) ? with(loads.plus(task, demands.apply(task), countSiblings(task))) : this;
     }
 
-    private TaskTable unloaded(Task task, Function<Task, ResourceDemand> demands) {
-        return NodeLoads.weighs(task) ? with(loads.minus(task, demands.apply(task), siblings(task))) : this;
+    private TaskTable withoutLoad(Task task, Function<Task, ResourceDemand> demands) {
+        return NodeLoads.countsTowardLoad(task) ? with(loads.minus(task, demands.apply(task), countSiblings(task))) : this;
     }
 
     /** Returns the number of other tasks of the same slot that count toward the node's load. */
-    private int siblings(Task task) {
+    private int countSiblings(Task task) {
         int count = 0;
-        for (TaskOrderKey key : slot(task.getServiceId(), task.getSlot())) {
+        for (TaskOrderKey key : slotKeys(task.getServiceId(), task.getSlot())) {
             Task other = key.task();
             if (!other.getId().equals(task.getId()) && other.getNodeId().equals(task.getNodeId())
-                    && NodeLoads.weighs(other)) {
+                    && NodeLoads.countsTowardLoad(other)) {
                 count++;
             }
         }
         return count;
     }
 
-    private SortedSet<TaskOrderKey> slot(String serviceId, int slot) {
-        return byService.get(serviceId).subSet(TaskOrderKey.before(slot), TaskOrderKey.after(slot));
+    private SortedSet<TaskOrderKey> slotKeys(String serviceId, int slot) {
+        return byService.get(serviceId).subSet(TaskOrderKey.lowerBound(slot), TaskOrderKey.upperBound(slot));
     }
 
-    private static List<Task> tasksAt(SortedSet<TaskOrderKey> keys) {
+    private static List<Task> toTasks(SortedSet<TaskOrderKey> keys) {
         if (keys.isEmpty()) {
             return List.of();
         }
@@ -206,7 +206,7 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         return List.copyOf(tasks);
     }
 
-    private List<Task> existing(Collection<String> ids) {
+    private List<Task> findAll(Collection<String> ids) {
         return ids.stream()
                 .map(id -> Objects.requireNonNull(byId.get(id), "an index names a task that does not exist"))
                 .toList();

@@ -85,7 +85,7 @@ public final class FakeState implements AppliedState {
     }
 
     @Override
-    public synchronized Changes subscribe(String name, Predicate<StateDelta> concern) {
+    public synchronized ChangeSubscription subscribe(String name, Predicate<StateDelta> concern) {
         FakeChanges follower = new FakeChanges(name, concern);
         followers.add(follower);
         return follower;
@@ -96,7 +96,7 @@ public final class FakeState implements AppliedState {
         return followers.stream().anyMatch(follower -> follower.name.equals(name) && !follower.isClosed());
     }
 
-    private static final class FakeChanges implements Changes {
+    private static final class FakeChanges implements ChangeSubscription {
         private final String name;
         private final Predicate<StateDelta> concern;
         private @Nullable Change pending;

@@ -37,14 +37,14 @@ class HealthReasonInterceptorTest {
     void tellsInATrailerWhyItDoesNotServe() throws IOException {
         obstacle = Optional.of("2 of 3 managers are unreachable: größe (10.0.0.2:7370) since 12:01:05");
         health.setStatus("", ServingStatus.NOT_SERVING);
-        assertThat(check(Caller.ON_THIS_MACHINE))
+        assertThat(check(Caller.LOCAL_OPERATOR))
                 .isEqualTo("NOT_SERVING 2 of 3 managers are unreachable: gr??e (10.0.0.2:7370) since 12:01:05");
     }
 
     @Test
     void saysNothingWhileItServes() throws IOException {
         health.setStatus("", ServingStatus.SERVING);
-        assertThat(check(Caller.ON_THIS_MACHINE)).isEqualTo("SERVING ");
+        assertThat(check(Caller.LOCAL_OPERATOR)).isEqualTo("SERVING ");
     }
 
     @Test
@@ -59,7 +59,7 @@ class HealthReasonInterceptorTest {
         Server server = InProcessServerBuilder.forName(name)
                 .addService(ServerInterceptors.interceptForward(
                         ServerInterceptors.intercept(health.getHealthService(), new HealthReasonInterceptor(() -> obstacle)),
-                        AccessControl.named()))
+                        AccessControl.callerFromHeader()))
                 .build()
                 .start();
         ManagedChannel channel = InProcessChannelBuilder.forName(name).build();

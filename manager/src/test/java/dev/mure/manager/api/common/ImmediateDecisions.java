@@ -44,7 +44,7 @@ public final class ImmediateDecisions implements Decisions {
     }
 
     @Override
-    public boolean leading() {
+    public boolean isLeader() {
         return leading;
     }
 
@@ -62,6 +62,6 @@ public final class ImmediateDecisions implements Decisions {
         if (losing) {
             throw new OutcomeUnknownException("told so by the test");
         }
-        return decided.answer();
+        return decided.response();
     }
 }

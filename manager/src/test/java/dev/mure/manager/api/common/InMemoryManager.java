@@ -86,7 +86,7 @@ public final class InMemoryManager implements AutoCloseable {
     public static final String CLUSTER_ID = "0cluster00000000000000000";
 
     /** The data keys of all. */
-    public static final KeyRing KEYS = KeyRing.fresh(CLUSTER_ID, 2, new Random(3));
+    public static final KeyRing KEYS = KeyRing.generate(CLUSTER_ID, 2, new Random(3));
 
     /** Of the one cluster that all of them belong to. */
     public static final TestTrust TRUST = new TestTrust(CLUSTER_ID);
@@ -116,7 +116,7 @@ public final class InMemoryManager implements AutoCloseable {
 
     private AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
             throws StatusException, InterruptedException {
-        return agents.ask(nodeId, question, timeout);
+        return agents.query(nodeId, question, timeout);
     }
 
     /** Who leads, as the test says. */
@@ -134,7 +134,7 @@ public final class InMemoryManager implements AutoCloseable {
         }
 
         @Override
-        public boolean hears(String nodeId) {
+        public boolean isInContactWith(String nodeId) {
             return !nodeId.equals("silent");
         }
     }
@@ -148,28 +148,28 @@ public final class InMemoryManager implements AutoCloseable {
         public final List<String> done = new CopyOnWriteArrayList<>();
 
         @Override
-        public void begin() {
+        public void markLeaving() {
             begun = true;
         }
 
         @Override
-        public boolean last() {
+        public boolean isLastVoter() {
             return last;
         }
 
         @Override
-        public Optional<String> obstacle() {
+        public Optional<String> reasonToStay() {
             return obstacle;
         }
 
         @Override
-        public void handOver() {
+        public void transferLeadership() {
             done.add("hand over");
             handingOver.run();
         }
 
         @Override
-        public void end() {
+        public void scheduleExit() {
             done.add("end");
         }
     }
@@ -182,7 +182,7 @@ public final class InMemoryManager implements AutoCloseable {
         public volatile String removal = "";
 
         @Override
-        public Optional<String> lost() {
+        public Optional<String> lossReason() {
             return lost;
         }
 
@@ -192,7 +192,7 @@ public final class InMemoryManager implements AutoCloseable {
         }
 
         @Override
-        public Optional<Instant> silentSince(String nodeId) {
+        public Optional<Instant> unreachableSince(String nodeId) {
             return nodeId.equals("silent") ? Optional.of(Instant.EPOCH) : Optional.empty();
         }
     }
@@ -211,7 +211,7 @@ public final class InMemoryManager implements AutoCloseable {
         link = new LeaderClient(id, leadership, state, channels);
         reports = new LeaderReporter(decisions, link, routes);
         ReadIndex readIndex = timeout -> {
-            if (!decisions.leading()) {
+            if (!decisions.isLeader()) {
                 throw new NotLeadingException("told so by the test");
             }
             return state.current().index();
@@ -250,12 +250,12 @@ public final class InMemoryManager implements AutoCloseable {
             }
 
             @Override
-            public boolean votes(String raftPeerId) {
+            public boolean isVoter(String raftPeerId) {
                 return voters.contains(raftPeerId);
             }
 
             @Override
-            public void release(String raftPeerId, Duration timeout) throws RejectedException {
+            public void removeVoter(String raftPeerId, Duration timeout) throws RejectedException {
                 if (!quorum.removal.isEmpty()) {
                     throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, quorum.removal);
                 }
@@ -337,7 +337,7 @@ public final class InMemoryManager implements AutoCloseable {
                                 .setRole(ManagerRole.newBuilder()
                                         .setRaftPeerId(other.id + "-1")
                                         .setGrpcAddress(other.address())
-                                        .setFeatureLevel(FeatureLevel.OWN)))
+                                        .setFeatureLevel(FeatureLevel.CURRENT)))
                         .build());
     }
 

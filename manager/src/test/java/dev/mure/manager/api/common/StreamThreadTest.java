@@ -10,14 +10,14 @@ class StreamThreadTest {
 
     @Test
     void anAnswerThatOutlivesTheServerEndsQuietly() {
-        assertThatCode(StreamThread.untilTheServerEnds(() -> {
+        assertThatCode(StreamThread.ignoringServerShutdown(() -> {
             throw new RejectedExecutionException("event executor terminated");
         })::run).doesNotThrowAnyException();
     }
 
     @Test
     void aMistakeIsNotHidden() {
-        assertThatThrownBy(StreamThread.untilTheServerEnds(() -> {
+        assertThatThrownBy(StreamThread.ignoringServerShutdown(() -> {
             throw new IllegalStateException("a mistake");
         })::run).hasMessage("a mistake");
     }

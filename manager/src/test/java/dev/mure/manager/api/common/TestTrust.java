@@ -59,6 +59,6 @@ public final class TestTrust {
     }
 
     public Credentials credentials(String nodeId, NodeRole role, Instant issued) {
-        return Credentials.ofFirst(authority, new NodeIdentity(nodeId, role, clusterId), random, issued);
+        return Credentials.ofFirstManager(authority, new NodeIdentity(nodeId, role, clusterId), random, issued);
     }
 }

@@ -81,7 +81,7 @@ class ClusterBackupTest {
         fill(20_000);
         Context.CancellableContext context = Context.current().withCancellation();
         context.run(() -> {
-            for (int i = 0; i < ClusterBackups.MOST_AT_ONCE; i++) {
+            for (int i = 0; i < ClusterBackups.MAX_CONCURRENT; i++) {
                 control.backUpCluster(BackUpClusterRequest.getDefaultInstance()).next();
             }
         });

@@ -230,8 +230,8 @@ class FilesTest {
         }));
         assertThat(container("web").getConfigsList()).extracting(ConfigReference::getTemplateDriver)
                 .containsExactly("", "golang");
-        assertThat(NewFields.in(container("web").getConfigs(1)).level()).isEqualTo(5);
-        assertThat(NewFields.in(container("web").getConfigs(0)).level()).isLessThan(5);
+        assertThat(NewFields.of(container("web").getConfigs(1)).level()).isEqualTo(5);
+        assertThat(NewFields.of(container("web").getConfigs(0)).level()).isLessThan(5);
         update(CONFIG, "site", "{{.Task.ID}}");
         assertThat(container("web").getConfigs(1).getTemplateDriver()).isEqualTo("golang");
         assertThat(list(CONFIG, "site").getFirst().getTemplateDriver()).isEqualTo("golang");

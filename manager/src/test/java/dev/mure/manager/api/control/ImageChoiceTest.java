@@ -82,7 +82,7 @@ class ImageChoiceTest {
                             .setDigest(digests.getOrDefault(question.getLookUpImage().getImage(), "")))
                     .build();
         };
-        node("n1", "docker", FeatureLevel.OWN);
+        node("n1", "docker", FeatureLevel.CURRENT);
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);
     }
@@ -266,14 +266,14 @@ class ImageChoiceTest {
 
     @Test
     void asksAnotherAgentWhereOneDoesNotAnswer() {
-        node("n0", "docker", FeatureLevel.OWN);
+        node("n0", "docker", FeatureLevel.CURRENT);
         digests.put(IMAGE, "sha256:a");
         var answering = manager.agents;
         manager.agents = (nodeId, question, timeout) -> {
             if (nodeId.equals("n0")) {
                 throw Status.UNAVAILABLE.asException();
             }
-            return answering.ask(nodeId, question, timeout);
+            return answering.query(nodeId, question, timeout);
         };
         create(ImageChoice.IMAGE_CHOICE_LOOK_UP);
         assertThat(revision(1).getImageDigest()).isEqualTo("sha256:a");
@@ -281,7 +281,7 @@ class ImageChoiceTest {
 
     @Test
     void asksOnlyEnginesThatMayRunIt() {
-        node("n0", "process", FeatureLevel.OWN);
+        node("n0", "process", FeatureLevel.CURRENT);
         node("n00", "docker", 3);
         ServiceSpec.Builder elsewhere = SpecSamples.redis("web", IMAGE).toBuilder();
         elsewhere.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n2");

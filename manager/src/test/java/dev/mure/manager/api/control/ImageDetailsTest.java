@@ -133,11 +133,11 @@ class ImageDetailsTest {
         node("n2", "aarch64");
         images.put("n1", image("amd64"));
         create(spec(LOADED));
-        assertThat(Platforms.names(current().getImageDetails().getPlatformsList())).isEqualTo("linux/amd64");
+        assertThat(Platforms.format(current().getImageDetails().getPlatformsList())).isEqualTo("linux/amd64");
         images.put("n2", image("arm64"));
         update(spec(LOADED), ImageChoice.IMAGE_CHOICE_LOOK_UP);
         assertThat(current().getNumber()).isOne();
-        assertThat(Platforms.names(current().getImageDetails().getPlatformsList()))
+        assertThat(Platforms.format(current().getImageDetails().getPlatformsList()))
                 .isEqualTo("linux/amd64, linux/arm64");
     }
 
@@ -236,7 +236,7 @@ class ImageDetailsTest {
     private void node(String id, String architecture, String... emulated) {
         NodeDescription.Builder description = NodeDescription.newBuilder().setRuntime("docker").setOs("linux")
                 .setArchitecture(architecture).addAllEmulatedArchitectures(List.of(emulated))
-                .setFeatureLevel(FeatureLevel.OWN);
+                .setFeatureLevel(FeatureLevel.CURRENT);
         manager.state.apply(
                 Mutation.newBuilder().setPutNode(
                         PutNode.newBuilder().setId(id).setName(id).setAvailability(Node.Availability.ACTIVE)).build(),

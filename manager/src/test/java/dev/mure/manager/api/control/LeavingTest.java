@@ -70,7 +70,7 @@ class LeavingTest {
                 "node w1 is not down and can't be removed");
         assertThat(remove("w1", true)).isEqualTo("w1");
         assertThat(state.current().node("w1")).isEmpty();
-        assertThat(state.current().nodeRemoved("w1")).isTrue();
+        assertThat(state.current().isNodeRemoved("w1")).isTrue();
         assertThat(state.current().task("t1").orElseThrow().getStatus().getState())
                 .isEqualTo(TaskState.TASK_STATE_ORPHANED);
         assertRefused(() -> remove("w1", true), Status.Code.NOT_FOUND, "node w1 not found");
@@ -116,7 +116,7 @@ class LeavingTest {
         manager("silent");
         assertThat(remove("silent", false)).isEqualTo("silent");
         assertThat(leader.voters).containsExactly("m1-1");
-        assertThat(state.current().nodeRemoved("silent")).isTrue();
+        assertThat(state.current().isNodeRemoved("silent")).isTrue();
     }
 
     @Test
@@ -125,7 +125,7 @@ class LeavingTest {
         leader.quorum.removal = "can't remove member from the raft: this would result in a loss of quorum";
         assertRefused(() -> remove("silent", true), Status.Code.FAILED_PRECONDITION, leader.quorum.removal);
         assertThat(state.current().node("silent")).isPresent();
-        assertThat(state.current().nodeRemoved("silent")).isFalse();
+        assertThat(state.current().isNodeRemoved("silent")).isFalse();
     }
 
     @Test
@@ -157,7 +157,7 @@ class LeavingTest {
             assertThat(follower.departure.done).containsExactly("hand over", "end");
             assertThat(leader.voters).containsExactly("m1-1");
             assertThat(state.current().node("m2")).as("a node without an agent is nothing any more").isEmpty();
-            assertThat(state.current().nodeRemoved("m2")).as("it may come back").isFalse();
+            assertThat(state.current().isNodeRemoved("m2")).as("it may come back").isFalse();
         }
     }
 

@@ -37,7 +37,7 @@ class ObjectLookupTest {
     void idsAreListedWhereANameDoesNotSayWhich() {
         assertThatThrownBy(() -> ObjectLookup.node(STATE, "twin")).isInstanceOf(RejectedException.class)
                 .hasMessage("node twin is ambiguous (2 matches found): use the id, one or two");
-        assertThatThrownBy(() -> ObjectLookup.onlyNode(STATE, "n2")).isInstanceOf(RejectedException.class)
+        assertThatThrownBy(() -> ObjectLookup.unambiguousNode(STATE, "n2")).isInstanceOf(RejectedException.class)
                 .hasMessage("node n2 is ambiguous (2 matches found): use the id, new1 or old1 (down)");
     }
 

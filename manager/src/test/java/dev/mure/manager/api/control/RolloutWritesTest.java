@@ -329,7 +329,7 @@ class RolloutWritesTest {
     @Test
     void everythingButReadsGoesToTheLeader() {
         assertThat(ControlGrpc.getServiceDescriptor().getMethods())
-                .filteredOn(method -> MethodRules.leaderAnswers(MethodSchema.of(method)))
+                .filteredOn(method -> MethodRules.requiresLeader(MethodSchema.of(method)))
                 .extracting(MethodDescriptor::getFullMethodName)
                 .containsExactlyInAnyOrderElementsOf(ControlGrpc.getServiceDescriptor()
                         .getMethods()

@@ -57,7 +57,7 @@ class ServiceNetworksTest {
     private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(state.current(), state.current().clockMillis());
         state.apply(decided.mutations().toArray(Mutation[]::new));
-        return decided.answer();
+        return decided.response();
     }
 
     /** @param networks {@code NAME[,ALIAS…]} */
@@ -101,11 +101,11 @@ class ServiceNetworksTest {
 
         assertThat(networks("batch")).map(NetworkAttachment::getTarget).containsExactly("none");
         assertThat(networks("plain")).map(NetworkAttachment::getTarget).containsExactly("bridge", "id-of-shop");
-        NewFields wanted = AgentCompatibility.wanted(spec("batch", "none").getTask());
+        NewFields wanted = AgentCompatibility.requiredFields(spec("batch", "none").getTask());
         NodeDescription.Builder agent = NodeDescription.newBuilder();
-        assertThat(AgentCompatibility.obstacle(agent.setFeatureLevel(9).build(), wanted)).isPresent();
-        assertThat(AgentCompatibility.obstacle(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
-        assertThat(AgentCompatibility.obstacle(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
+        assertThat(AgentCompatibility.check(agent.setFeatureLevel(9).build(), wanted)).isPresent();
+        assertThat(AgentCompatibility.check(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
+        assertThat(AgentCompatibility.check(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
     }
 
     @Test
@@ -201,7 +201,7 @@ class ServiceNetworksTest {
     }
 
     private static ServiceSpec inStack(String stack, String name, String... networks) {
-        return spec(stack + "_" + name, networks).toBuilder().addAllLabels(StackLabel.with(List.of(), stack)).build();
+        return spec(stack + "_" + name, networks).toBuilder().addAllLabels(StackLabel.withStack(List.of(), stack)).build();
     }
 
     @Test

@@ -64,7 +64,7 @@ class ServiceVolumesTest {
     private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(state.current(), state.current().clockMillis());
         state.apply(decided.mutations().toArray(Mutation[]::new));
-        return decided.answer();
+        return decided.response();
     }
 
     private static CreateService create(String device) {

@@ -50,16 +50,16 @@ class UsageTest extends KnownServices {
 
     @BeforeEach
     void twoNodes() {
-        agent("n1", "beta", FeatureLevel.OWN);
-        agent("n2", "alpha", FeatureLevel.OWN);
-        agent("n3", "empty", FeatureLevel.OWN);
+        agent("n1", "beta", FeatureLevel.CURRENT);
+        agent("n2", "alpha", FeatureLevel.CURRENT);
+        agent("n3", "empty", FeatureLevel.CURRENT);
         task("web10", "abc1", 10, 1, RUNNING, RUNNING, "n2");
         task("web2", "abc1", 2, 1, RUNNING, RUNNING, "n1");
         task("db1", "abc2", 1, 1, RUNNING, TaskState.TASK_STATE_STARTING, "n1");
         task("ended", "abc2", 2, 1, RUNNING, TaskState.TASK_STATE_FAILED, "n3");
         manager.agents = (nodeId, question, timeout) -> {
             asked.add(nodeId);
-            return odd.getOrDefault(nodeId, (_, _, _) -> measured(nodeId, "")).ask(nodeId, question, timeout);
+            return odd.getOrDefault(nodeId, (_, _, _) -> measured(nodeId, "")).query(nodeId, question, timeout);
         };
     }
 
@@ -127,7 +127,7 @@ class UsageTest extends KnownServices {
     @Test
     void nodesThatDoNotTellAreNamedAndTheOthersCounted() {
         for (String name : List.of("away", "down", "engine", "late", "old", "oldest")) {
-            agent(name, name, name.equals("oldest") ? 1 : FeatureLevel.OWN);
+            agent(name, name, name.equals("oldest") ? 1 : FeatureLevel.CURRENT);
             task("on-" + name, "abc", manager.state.current().nodes().size(), 1, RUNNING, RUNNING, name);
         }
         manager.state.apply(Mutation.newBuilder()
@@ -171,7 +171,7 @@ class UsageTest extends KnownServices {
         int more = 300;
         CountDownLatch allAsked = new CountDownLatch(more);
         for (int i = 1; i <= more; i++) {
-            agent("many" + i, "many" + i, FeatureLevel.OWN);
+            agent("many" + i, "many" + i, FeatureLevel.CURRENT);
             task("cache" + i, "abc", i, 1, RUNNING, RUNNING, "many" + i);
             odd.put("many" + i, (nodeId, _, _) -> {
                 allAsked.countDown();

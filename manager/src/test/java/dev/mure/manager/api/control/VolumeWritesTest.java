@@ -40,7 +40,7 @@ class VolumeWritesTest {
     private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(web.state(), web.now());
         web.commit(decided.mutations().stream().map(Mutation::toBuilder).toArray(Mutation.Builder[]::new));
-        return decided.answer();
+        return decided.response();
     }
 
     private void refused(Decision<?> decision, String why) {

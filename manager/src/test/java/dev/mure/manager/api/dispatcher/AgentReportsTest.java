@@ -67,11 +67,11 @@ class AgentReportsTest extends AgentSessions {
             reported.clear();
             gate = new CountDownLatch(1);
             a.report(1, "t1", TaskState.TASK_STATE_PREPARING);
-            await().until(() -> dispatcher.reportsWaiting() == 0);
+            await().until(() -> dispatcher.pendingReportCount() == 0);
             b.report(1, "t2", TaskState.TASK_STATE_PREPARING);
             b.report(2, "t2", TaskState.TASK_STATE_RUNNING);
             c.report(1, "t3", TaskState.TASK_STATE_RUNNING);
-            await().until(() -> dispatcher.reportsWaiting() == 2 && dispatcher.newestWaiting() == 2);
+            await().until(() -> dispatcher.pendingReportCount() == 2 && dispatcher.maxPendingSequence() == 2);
             gate.countDown();
             assertThat(a.next().getStatusAck().getSequence()).isEqualTo(1);
             assertThat(b.next().getStatusAck().getSequence()).isEqualTo(2);
@@ -91,11 +91,11 @@ class AgentReportsTest extends AgentSessions {
             reported.clear();
             failures.set(2);
             agent.report(1, "t1", TaskState.TASK_STATE_RUNNING);
-            await().until(() -> reported.size() == 1 && dispatcher.reportsWaiting() == 1);
+            await().until(() -> reported.size() == 1 && dispatcher.pendingReportCount() == 1);
             dispatcher.tick();
             assertThat(reported).hasSize(1);
             pass(Duration.ofMillis(100));
-            await().until(() -> reported.size() == 2 && dispatcher.reportsWaiting() == 1);
+            await().until(() -> reported.size() == 2 && dispatcher.pendingReportCount() == 1);
             pass(Duration.ofMillis(200));
             assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
         }

@@ -45,10 +45,10 @@ class DispatcherTest extends AgentSessions {
     @Test
     void takesOnlySoManyStreamsOfANode() throws Exception {
         List<FakeAgent> agents = new ArrayList<>();
-        for (int i = 0; i < Limits.STREAMS_OF_A_NODE; i++) {
+        for (int i = 0; i < Limits.STREAMS_PER_NODE; i++) {
             agents.add(new FakeAgent(channel).connect("n1"));
         }
-        await().until(() -> dispatcher.streamCount() == Limits.STREAMS_OF_A_NODE);
+        await().until(() -> dispatcher.streamCount() == Limits.STREAMS_PER_NODE);
         try (FakeAgent tooMany = new FakeAgent(channel).connect("n1");
                 FakeAgent other = new FakeAgent(channel).hello("n2")) {
             assertThat(tooMany.end().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
@@ -101,7 +101,7 @@ class DispatcherTest extends AgentSessions {
         try (FakeAgent agent = new FakeAgent(channel).hello("n1");
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             agent.welcomed();
-            Future<AgentAnswer> first = threads.submit(() -> dispatcher.ask("n1", question, Duration.ofSeconds(10)));
+            Future<AgentAnswer> first = threads.submit(() -> dispatcher.query("n1", question, Duration.ofSeconds(10)));
             AgentQuestion asked = agent.next().getQuestion();
             assertThat(asked.getPatience().getSeconds()).isEqualTo(10);
             assertThat(asked.getLookUpImage()).isEqualTo(question.getLookUpImage());
@@ -110,13 +110,13 @@ class DispatcherTest extends AgentSessions {
             agent.answer(answer);
             assertThat(first.get()).isEqualTo(answer);
 
-            Future<AgentAnswer> second = threads.submit(() -> dispatcher.ask("n1", question, Duration.ofSeconds(10)));
+            Future<AgentAnswer> second = threads.submit(() -> dispatcher.query("n1", question, Duration.ofSeconds(10)));
             agent.next();
             agent.breakOff();
             assertThat(second).failsWithin(Duration.ofSeconds(10)).withThrowableOfType(ExecutionException.class)
                     .withMessageContaining("UNAVAILABLE: the agent's session ended");
             assertThatExceptionOfType(StatusException.class)
-                    .isThrownBy(() -> dispatcher.ask("n2", question, Duration.ofSeconds(10)))
+                    .isThrownBy(() -> dispatcher.query("n2", question, Duration.ofSeconds(10)))
                     .withMessageContaining("UNAVAILABLE: this manager holds no session of node n2");
         }
     }
@@ -151,7 +151,7 @@ class DispatcherTest extends AgentSessions {
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.welcomed();
             assertThatExceptionOfType(StatusException.class)
-                    .isThrownBy(() -> dispatcher.ask("n1", AgentQuestion.getDefaultInstance(), Duration.ofMillis(1)))
+                    .isThrownBy(() -> dispatcher.query("n1", AgentQuestion.getDefaultInstance(), Duration.ofMillis(1)))
                     .withMessageContaining("DEADLINE_EXCEEDED: node n1 has not answered within 1 ms");
         }
     }
@@ -406,6 +406,6 @@ class DispatcherTest extends AgentSessions {
 
     /** Until a message that was sent has arrived: only then may time go on. */
     private void awaitHeard() {
-        await().until(() -> dispatcher.lastHeardNanos() == nanos.get());
+        await().until(() -> dispatcher.lastActivityNanos() == nanos.get());
     }
 }

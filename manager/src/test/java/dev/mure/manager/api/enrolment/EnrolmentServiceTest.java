@@ -274,14 +274,14 @@ class EnrolmentServiceTest {
     }
 
     private Credentials join(String nodeId, JoinToken token) throws Exception {
-        return new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(nodeId)))).first(token, csr -> {
+        return new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(nodeId)))).enroll(token, csr -> {
             IssueCertificateResponse answer = stub().issueCertificate(IssueCertificateRequest.newBuilder()
                     .setToken(token.text())
                     .setNodeId(nodeId)
                     .setNodeName("host")
                     .setCertificateRequest(ByteString.copyFrom(csr))
                     .build());
-            return CertificateEnroller.Signed.parse(answer.getCertificate().toByteArray(),
+            return CertificateEnroller.IssuedCertificate.parse(answer.getCertificate().toByteArray(),
                     answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
                     answer.getCrossCertificate().toByteArray());
         });
@@ -291,7 +291,7 @@ class EnrolmentServiceTest {
     private IssueCertificateRequest request(String nodeId, String directory) {
         ByteString[] csr = new ByteString[1];
         try {
-            new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(directory)))).first(trust.token(NodeRole.WORKER),
+            new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(directory)))).enroll(trust.token(NodeRole.WORKER),
                     request -> {
                         csr[0] = ByteString.copyFrom(request);
                         throw new IOException("only for the request");

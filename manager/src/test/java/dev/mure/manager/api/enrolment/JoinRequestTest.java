@@ -17,7 +17,7 @@ import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.UnknownKeyException;
-import dev.mure.trust.grpc.EnrolmentRefusedException;
+import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.JoinResult;
@@ -84,7 +84,7 @@ class JoinRequestTest {
     @Test
     void aWorkersTokenMakesNoManager() {
         assertThatThrownBy(() -> join(NodeRole.MANAGER, token(NodeRole.WORKER)))
-                .isInstanceOf(EnrolmentRefusedException.class).hasMessageContaining("mure swarm join-token manager");
+                .isInstanceOf(EnrolmentRejectedException.class).hasMessageContaining("mure swarm join-token manager");
         assertThat(leader.state.current().node(NODE)).isEmpty();
     }
 
@@ -99,7 +99,7 @@ class JoinRequestTest {
     void aTokenOfAnotherClusterIsNotShown() {
         assertThatThrownBy(
                 () -> join(NodeRole.WORKER, new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER)))
-                .isInstanceOf(EnrolmentRefusedException.class)
+                .isInstanceOf(EnrolmentRejectedException.class)
                 .hasMessageContaining("remote CA does not match fingerprint");
     }
 
@@ -107,7 +107,7 @@ class JoinRequestTest {
     void aRefusalIsFinal() {
         JoinToken wrong = JoinToken.of(InMemoryManager.TRUST.authority.root(),
                 JoinToken.newSecret(InMemoryManager.TRUST.random));
-        assertThatThrownBy(() -> join(NodeRole.WORKER, wrong)).isInstanceOf(EnrolmentRefusedException.class)
+        assertThatThrownBy(() -> join(NodeRole.WORKER, wrong)).isInstanceOf(EnrolmentRejectedException.class)
                 .hasMessageContaining("refuses: a valid join token is necessary");
     }
 
@@ -123,7 +123,7 @@ class JoinRequestTest {
         Credentials expired = expired(role);
         Credentials anew = join(role, token(role)).credentials();
         assertThat(anew.identity()).isEqualTo(expired.identity());
-        assertThat(anew.isGood(Instant.now())).isTrue();
+        assertThat(anew.isValidAt(Instant.now())).isTrue();
         assertThat(new CredentialFile(directory).read()).contains(anew);
         assertThat(join(role, token(role)).credentials()).isEqualTo(anew);
     }
@@ -133,7 +133,7 @@ class JoinRequestTest {
         expired(NodeRole.WORKER);
         new CredentialFile(directory).write(expiredCredentials(NodeRole.WORKER));
         assertThatThrownBy(() -> join(NodeRole.WORKER, token(NodeRole.WORKER)))
-                .isInstanceOf(EnrolmentRefusedException.class)
+                .isInstanceOf(EnrolmentRejectedException.class)
                 .hasMessageContaining("is in the cluster already, with another key");
     }
 
@@ -150,9 +150,9 @@ class JoinRequestTest {
     @EnumSource(NodeRole.class)
     void aNodeWhoseCertificateHasExpiredComesBackWithoutAToken(NodeRole role) throws Exception {
         Credentials expired = expired(role);
-        Credentials anew = new RejoinRequest(directory, List.of(follower.address())).untilAnswered(expired);
+        Credentials anew = new RejoinRequest(directory, List.of(follower.address())).rejoin(expired);
         assertThat(anew.identity()).isEqualTo(expired.identity());
-        assertThat(anew.isGood(Instant.now())).isTrue();
+        assertThat(anew.isValidAt(Instant.now())).isTrue();
         assertThat(new CredentialFile(directory).read()).contains(anew);
     }
 
@@ -160,7 +160,7 @@ class JoinRequestTest {
     void aRemovedNodeDoesNotComeBackByItsKey() throws Exception {
         Credentials expired = expired(NodeRole.WORKER);
         leader.state.apply(Mutation.newBuilder().setRemoveNode(NODE).build());
-        assertThatThrownBy(() -> new RejoinRequest(directory, List.of(follower.address())).untilAnswered(expired))
+        assertThatThrownBy(() -> new RejoinRequest(directory, List.of(follower.address())).rejoin(expired))
                 .isInstanceOf(UnknownKeyException.class).hasMessageContaining("was removed from this cluster");
     }
 
@@ -214,8 +214,8 @@ class JoinRequestTest {
                 .sslContext(GrpcTls.client(new NodeTls(joined.credentials())))
                 .build();
         try {
-            assertThat(new CertificateEnroller(new CredentialFile(directory)).next(joined.credentials(),
-                    request -> RenewalCall.on(channel, request)).identity())
+            assertThat(new CertificateEnroller(new CredentialFile(directory)).renew(joined.credentials(),
+                    request -> RenewalCall.send(channel, request)).identity())
                     .isEqualTo(joined.credentials().identity());
         } finally {
             channel.shutdownNow();

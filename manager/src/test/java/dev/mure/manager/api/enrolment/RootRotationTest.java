@@ -114,7 +114,7 @@ class RootRotationTest {
 
     /** What the leader does again and again; answers whether that was the end. */
     private boolean look() {
-        Optional<Mutation> end = RootRotationRule.end(state.current(), state.nowMillis(), Set.of("m1-1"));
+        Optional<Mutation> end = RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of("m1-1"));
         end.ifPresent(state::apply);
         return end.isPresent();
     }
@@ -180,9 +180,9 @@ class RootRotationTest {
         exchanged("w1", trust().getRotation().getRootDigest());
         state.advance(GRACE);
         state.apply(Mutation.newBuilder().setLeaderBegan(dev.mure.v1.LeaderBegan.getDefaultInstance()).build());
-        assertThat(RootRotationRule.end(state.current(), state.nowMillis(), Set.of())).isEmpty();
+        assertThat(RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of())).isEmpty();
         state.advance(Duration.ofSeconds(5));
-        assertThat(RootRotationRule.end(state.current(), state.nowMillis(), Set.of())).isPresent();
+        assertThat(RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of())).isPresent();
     }
 
     @Test

@@ -16,25 +16,25 @@ class LeaderChangeSignalTest {
 
     @Test
     void wakesAllThatWait() throws Exception {
-        int seen = news.latest();
+        int seen = news.generation();
         Thread one = Thread.ofVirtual().start(() -> await(seen));
         Thread other = Thread.ofVirtual().start(() -> await(seen));
-        news.tell();
+        news.signal();
         one.join();
         other.join();
     }
 
     @Test
     void newsBetweenTheLookAndTheWaitIsNotMissed() throws Exception {
-        int seen = news.latest();
-        news.tell();
+        int seen = news.generation();
+        news.signal();
         news.await(seen, LONG);
-        assertThat(news.latest()).isNotEqualTo(seen);
+        assertThat(news.generation()).isNotEqualTo(seen);
     }
 
     @Test
     void withoutNewsTheWaitEnds() throws Exception {
-        news.await(news.latest(), Duration.ofMillis(1));
+        news.await(news.generation(), Duration.ofMillis(1));
     }
 
     private void await(int seen) {

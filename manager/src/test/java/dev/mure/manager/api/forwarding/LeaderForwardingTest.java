@@ -136,7 +136,7 @@ class LeaderForwardingTest {
             }
 
             @Override
-            public boolean hears(String nodeId) {
+            public boolean isInContactWith(String nodeId) {
                 return true;
             }
         };
@@ -150,9 +150,9 @@ class LeaderForwardingTest {
             await().until(() -> {
                 leaders.clear();
                 leaders.add("m1");
-                return Context.current().withValue(Caller.KEY, Caller.ON_THIS_MACHINE)
-                        .call(() -> link.passOn(ControlGrpc.getCreateServiceMethod(), request, Duration.ofSeconds(30)));
-            }, LeaderClient.Outcome.Answered.class::isInstance);
+                return Context.current().withValue(Caller.CONTEXT_KEY, Caller.LOCAL_OPERATOR)
+                        .call(() -> link.forward(ControlGrpc.getCreateServiceMethod(), request, Duration.ofSeconds(30)));
+            }, LeaderClient.Outcome.Succeeded.class::isInstance);
         }
     }
 
@@ -174,7 +174,7 @@ class LeaderForwardingTest {
             assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
             assertThat(refusal.getStatus().getDescription())
                     .isEqualTo("2 of 3 managers are unreachable: m1 (h:1) since 12:01:05");
-            assertThat(Objects.requireNonNull(refusal.getTrailers()).get(Statuses.DETAIL))
+            assertThat(Objects.requireNonNull(refusal.getTrailers()).get(Statuses.DETAIL_TYPE))
                     .isEqualTo("mure.v1.QuorumLost");
             assertDetail(refusal, QuorumLost.class);
         }
@@ -249,9 +249,9 @@ class LeaderForwardingTest {
     @Test
     void leavesTheCallerTimeToHearThatThereIsNoLeader() {
         Duration timeout = Duration.ofSeconds(5);
-        assertThat(LeaderForwarding.waiting(timeout, Duration.ofSeconds(20))).isEqualTo(timeout);
-        assertThat(LeaderForwarding.waiting(timeout, Duration.ofSeconds(4))).isEqualTo(Duration.ofSeconds(3));
-        assertThat(LeaderForwarding.waiting(timeout, Duration.ZERO)).isZero();
+        assertThat(LeaderForwarding.waitBudget(timeout, Duration.ofSeconds(20))).isEqualTo(timeout);
+        assertThat(LeaderForwarding.waitBudget(timeout, Duration.ofSeconds(4))).isEqualTo(Duration.ofSeconds(3));
+        assertThat(LeaderForwarding.waitBudget(timeout, Duration.ZERO)).isZero();
     }
 
     @Test
@@ -307,7 +307,7 @@ class LeaderForwardingTest {
         assertThatThrownBy(() -> peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId("other").build()))
                 .hasMessageStartingWith("FAILED_PRECONDITION: the manager wants to join cluster \"other\"");
         assertThat(peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build())
-                .getRing()).isEqualTo(InMemoryManager.KEYS.message());
+                .getRing()).isEqualTo(InMemoryManager.KEYS.toProto());
         peer.admitManager(late.toBuilder().setDataKeyId(InMemoryManager.KEYS.newestId()).build());
         assertThat(leader.admitted).hasSize(1);
     }

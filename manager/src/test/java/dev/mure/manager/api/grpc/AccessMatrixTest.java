@@ -110,7 +110,7 @@ class AccessMatrixTest {
     @Test
     void everyCallIsAllowedOrRefusedAsTheDocumentSays() throws Exception {
         Map<String, Channel> callers = new LinkedHashMap<>();
-        callers.put("nobody", connect(GrpcTls.joining(trust.token(NodeRole.WORKER))));
+        callers.put("nobody", connect(GrpcTls.joiningClient(trust.token(NodeRole.WORKER))));
         callers.put("worker", connect(GrpcTls.client(new NodeTls(trust.credentials("w1", NodeRole.WORKER)))));
         callers.put("manager", connect(GrpcTls.client(tls("m1"))));
         callers.put("demoted manager", connect(GrpcTls.client(new NodeTls(demoted))));
@@ -144,7 +144,7 @@ class AccessMatrixTest {
     void whatADemotedManagerPassesOnIsNotTaken() {
         Metadata headers = new Metadata();
         headers.put(LeaderClient.FORWARDED, "1");
-        headers.put(Caller.HEADER, Caller.ON_THIS_MACHINE.header());
+        headers.put(Caller.HEADER, Caller.LOCAL_OPERATOR.headerValue());
         Channel demotedManager = ClientInterceptors.intercept(connect(GrpcTls.client(new NodeTls(demoted))),
                 MetadataUtils.newAttachHeadersInterceptor(headers));
 
@@ -152,7 +152,7 @@ class AccessMatrixTest {
                 .isThrownBy(() -> ControlGrpc.newBlockingStub(demotedManager)
                         .createService(CreateServiceRequest.getDefaultInstance()))
                 .satisfies(
-                        e -> assertThat(Statuses.saysNotLeading(e.getStatus(), Objects.requireNonNull(e.getTrailers())))
+                        e -> assertThat(Statuses.isNotLeading(e.getStatus(), Objects.requireNonNull(e.getTrailers())))
                                 .as("%s", e).isTrue());
     }
 

@@ -65,11 +65,11 @@ class CallLoggerTest {
         CallLogger log = new CallLogger((method, code, took) -> ended.add(method + ' ' + code), System::nanoTime);
         String name = InProcessServerBuilder.generateName();
         server = InProcessServerBuilder.forName(name)
-                .addService(ServerInterceptors.interceptForward(new Service(), AccessControl.named(), log))
+                .addService(ServerInterceptors.interceptForward(new Service(), AccessControl.callerFromHeader(), log))
                 .build()
                 .start();
         channel = InProcessChannelBuilder.forName(name)
-                .intercept(MetadataUtils.newAttachHeadersInterceptor(Caller.ON_THIS_MACHINE.headers()))
+                .intercept(MetadataUtils.newAttachHeadersInterceptor(Caller.LOCAL_OPERATOR.headers()))
                 .build();
     }
 

@@ -87,7 +87,7 @@ class GrpcDoorLimitsTest {
     }
 
     private ManagedChannel nobody() {
-        return connect(GrpcTls.joining(trust.token(NodeRole.WORKER)));
+        return connect(GrpcTls.joiningClient(trust.token(NodeRole.WORKER)));
     }
 
     private ManagedChannel worker() {
@@ -111,7 +111,7 @@ class GrpcDoorLimitsTest {
     @Test
     void hearsAnAddressWithoutACertificateOnlySoOften() {
         ManagedChannel nobody = nobody();
-        for (int i = 0; i < Limits.UNKNOWN_CALLS_AT_ONCE; i++) {
+        for (int i = 0; i < Limits.ANONYMOUS_CALL_BURST; i++) {
             assertThat(check(nobody)).isEqualTo(Status.Code.OK);
         }
         assertThat(check(nobody)).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
@@ -133,7 +133,7 @@ class GrpcDoorLimitsTest {
     @Test
     void servesOnlySoManyConnectionsOfOne() {
         SslContext alice = trust.operator("alice", OperatorRole.ADMIN).grpc();
-        for (int i = 0; i < Limits.CONNECTIONS_OF_ONE; i++) {
+        for (int i = 0; i < Limits.CONNECTIONS_PER_PEER; i++) {
             assertThat(check(connect(alice))).isEqualTo(Status.Code.OK);
         }
         assertThat(check(connect(alice))).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
@@ -166,7 +166,7 @@ class GrpcDoorLimitsTest {
     @Test
     void endsAConnectionThatDoesNotShakeHands() throws IOException {
         try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), door.port())) {
-            silent.setSoTimeout((int) Limits.HANDSHAKE.multipliedBy(6).toMillis());
+            silent.setSoTimeout((int) Limits.HANDSHAKE_TIMEOUT.multipliedBy(6).toMillis());
             assertThat(silent.getInputStream().read()).isEqualTo(-1);
         }
     }

@@ -21,18 +21,18 @@ class RequestLimitsTest {
 
     @Test
     void allowsWhatIsJustSmallEnough() {
-        assertThat(RequestLimits.fault(request(ContainerSpec.newBuilder()
+        assertThat(RequestLimits.validate(request(ContainerSpec.newBuilder()
                 .addArgs("x".repeat(SpecLimits.TEXT_BYTES))
                 .addAllEnv(Collections.nCopies(SpecLimits.ELEMENTS, "A=1"))))).isEmpty();
     }
 
     @Test
     void refusesAListThatIsTooLongHoweverDeep() {
-        assertThat(RequestLimits.fault(
+        assertThat(RequestLimits.validate(
                 request(ContainerSpec.newBuilder().addAllEnv(Collections.nCopies(SpecLimits.ELEMENTS + 1, "A=1")))))
                 .contains("env: has 1001 elements: at most 1000 are allowed");
         assertThat(RequestLimits
-                .fault(ListTasksRequest.newBuilder().addAllNodes(Collections.nCopies(SpecLimits.ELEMENTS + 1, "n"))
+                .validate(ListTasksRequest.newBuilder().addAllNodes(Collections.nCopies(SpecLimits.ELEMENTS + 1, "n"))
                         .build()))
                 .contains("nodes: has 1001 elements: at most 1000 are allowed");
     }
@@ -40,15 +40,15 @@ class RequestLimitsTest {
     @Test
     void refusesATextThatIsTooLongInBytes() {
         assertThat(
-                RequestLimits.fault(request(ContainerSpec.newBuilder().addArgs("x".repeat(SpecLimits.TEXT_BYTES + 1)))))
+                RequestLimits.validate(request(ContainerSpec.newBuilder().addArgs("x".repeat(SpecLimits.TEXT_BYTES + 1)))))
                 .hasValueSatisfying(line -> assertThat(line).startsWith("args: \"xxx")
                         .endsWith("is too long: at most 131072 bytes are allowed"));
         assertThat(
-                RequestLimits.fault(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2)))))
+                RequestLimits.validate(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2)))))
                 .isEmpty();
         assertThat(
                 RequestLimits
-                        .fault(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2 + 1)))))
+                        .validate(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2 + 1)))))
                 .isPresent();
     }
 
@@ -58,7 +58,7 @@ class RequestLimitsTest {
         for (int i = 0; i < SpecLimits.REQUEST_BYTES / SpecLimits.TEXT_BYTES; i++) {
             container.addArgs("x".repeat(SpecLimits.TEXT_BYTES));
         }
-        assertThat(RequestLimits.fault(request(container)))
+        assertThat(RequestLimits.validate(request(container)))
                 .hasValueSatisfying(line -> assertThat(line).endsWith("at most 1048576 (1 MiB) are allowed"));
     }
 }

@@ -91,7 +91,7 @@ class RpcFuzzTest {
                     TestCallers.by(_ -> new Caller(Caller.Kind.MANAGER, "m1"))));
         }
         services.add(ServerInterceptors.intercept(
-                dispatcher.service(new AgentStreams("m1", manager.state, dispatcher, () -> "id")::arrived)
+                dispatcher.service(new AgentStreams("m1", manager.state, dispatcher, () -> "id")::accept)
                         .bindService(),
                 TestCallers.by(_ -> TestCallers.worker("n1"))));
         return services;
@@ -124,7 +124,7 @@ class RpcFuzzTest {
         }
         List<MethodDescriptor<?, ?>> methods = methods();
         int[] run = {0};
-        Fuzz.refusing().bytes(good, bytes -> {
+        Fuzz.allowing().fuzzBytes(good, bytes -> {
             MethodDescriptor<?, ?> method = methods.get(run[0]++ % methods.size());
             assertAnswered(method, bytes, "bytes");
         });

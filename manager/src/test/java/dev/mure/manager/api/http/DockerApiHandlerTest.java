@@ -121,7 +121,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
                         .setOpenSession(OpenSession.newBuilder().setNodeId("n1").setSessionId("s1")
                                 .setManagerId("m1")
                                 .setDescription(NodeDescription.newBuilder().setRuntime("docker")
-                                        .setFeatureLevel(FeatureLevel.OWN)))
+                                        .setFeatureLevel(FeatureLevel.CURRENT)))
                         .build(),
                 Mutation.newBuilder()
                         .setSetNodeState(

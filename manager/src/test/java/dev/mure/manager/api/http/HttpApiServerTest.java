@@ -53,7 +53,7 @@ class HttpApiServerTest extends HttpServerFixture {
     void answersACommonClientOnTcp() throws Exception {
         try (HttpClient client = HttpClient.newBuilder()
                 .sslContext(ADMIN.jdk(new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
-                        .accepting(Set.of(NodeRole.MANAGER))))
+                        .trustManager(Set.of(NodeRole.MANAGER))))
                 .build()) {
             HttpResponse<String> answer = client.send(
                     HttpRequest
@@ -172,7 +172,7 @@ class HttpApiServerTest extends HttpServerFixture {
     void hearsNobodyWithoutACertificateOnTcp() throws Exception {
         SSLContext nothing = SSLContext.getInstance("TLSv1.3");
         nothing.init(null, new TrustManager[]{new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
-                .accepting(Set.of(NodeRole.MANAGER))}, null);
+                .trustManager(Set.of(NodeRole.MANAGER))}, null);
         TestOperator stranger = new TestTrust(InMemoryManager.CLUSTER_ID).operator("eve", OperatorRole.ADMIN);
         SSLContext strangers = new TestOperator(stranger.keys(), stranger.certificate(), ADMIN.root()).jdk();
         for (SSLContext context : List.of(nothing, strangers)) {
@@ -237,7 +237,7 @@ class HttpApiServerTest extends HttpServerFixture {
     @Test
     void saysThatThereIsNoSuchGroupForTheSocket() {
         HttpApiServer.Socket socket = new HttpApiServer.Socket(directory.resolve("other.sock"), Optional.of("no-such-group"));
-        try (HttpApiServer other = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.USUAL, List.of())) {
+        try (HttpApiServer other = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.DEFAULT, List.of())) {
             assertThatThrownBy(other::start).isInstanceOf(IOException.class)
                     .hasMessageContaining("there is no group no-such-group");
         }
@@ -249,7 +249,7 @@ class HttpApiServerTest extends HttpServerFixture {
         Path socket = directory.resolve("mure.sock");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket))).isEqualTo("rw-rw----");
         try (HttpApiServer second =
-                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(), HttpTimeouts.USUAL,
+                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(), HttpTimeouts.DEFAULT,
                         List.of())) {
             assertThatThrownBy(second::start).isInstanceOf(IOException.class)
                     .hasMessageContaining("another process serves");
@@ -259,7 +259,7 @@ class HttpApiServerTest extends HttpServerFixture {
         assertThat(socket).doesNotExist();
         Files.createFile(socket);
         try (HttpApiServer third =
-                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(), HttpTimeouts.USUAL,
+                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(), HttpTimeouts.DEFAULT,
                         List.of(new HealthHandler(Optional::empty)))) {
             third.start();
             try (RawHttp client = new RawHttp(unix())) {
@@ -272,7 +272,7 @@ class HttpApiServerTest extends HttpServerFixture {
     void saysThatASocketPathIsTooLong() {
         try (HttpApiServer tooLong = new HttpApiServer(
                 new HttpApiServer.Socket(directory.resolve("d".repeat(120)), Optional.empty()), Optional.empty(),
-                HttpTimeouts.USUAL,
+                HttpTimeouts.DEFAULT,
                 List.of())) {
             assertThatThrownBy(tooLong::start).isInstanceOf(IOException.class)
                     .hasMessageContaining("choose a shorter data directory");

@@ -62,7 +62,7 @@ abstract class HttpServerFixture {
     }
 
     HttpServerFixture() {
-        this(HttpTimeouts.USUAL);
+        this(HttpTimeouts.DEFAULT);
     }
 
     @BeforeEach
@@ -70,12 +70,12 @@ abstract class HttpServerFixture {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
         calls = new InProcessChannel(
-                List.of(ServerInterceptors.intercept(manager.services.getFirst(), AccessControl.named())));
+                List.of(ServerInterceptors.intercept(manager.services.getFirst(), AccessControl.callerFromHeader())));
         HttpAuthentication callers =
                 new HttpAuthentication(new AccessControl(manager.state, InstantSource.system(), System::nanoTime));
         door = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
                 Optional.of(new HttpApiServer.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).callersContext())),
+                        new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).serverContext())),
                 timeout, List.of(new Arrivals(), new ConnectBridge(calls, callers, timeout),
                         new DockerApiHandler(calls, callers, new DockerApi(new Random(1)), timeout),
                         new HealthHandler(() -> trouble)));

@@ -37,7 +37,7 @@ class JsonFuzzTest {
             good.add(printed(new RandomMessages(Fuzz.random(i)).like(CreateServiceRequest.getDefaultInstance())));
         }
         int[] run = {0};
-        Fuzz.refusing(IOException.class).texts(good, text -> MessageCodec.JSON.parse(text.getBytes(StandardCharsets.UTF_8),
+        Fuzz.allowing(IOException.class).fuzzStrings(good, text -> MessageCodec.JSON.parse(text.getBytes(StandardCharsets.UTF_8),
                 PROTOTYPES.get(run[0]++ % PROTOTYPES.size())));
     }
 
@@ -56,12 +56,12 @@ class JsonFuzzTest {
         for (Message prototype : PROTOTYPES) {
             good.add(new RandomMessages(Fuzz.random(1)).like(prototype).toByteArray());
         }
-        Fuzz.refusing(IOException.class).bytes(good, bytes -> MessageCodec.PROTO.parse(bytes, PROTOTYPES.getFirst()));
+        Fuzz.allowing(IOException.class).fuzzBytes(good, bytes -> MessageCodec.PROTO.parse(bytes, PROTOTYPES.getFirst()));
     }
 
     @Test
     void envelopes() {
         List<byte[]> good = List.of(StreamFrame.of(StreamFrame.MESSAGE, new byte[]{1, 2, 3}).array(), new byte[0]);
-        Fuzz.refusing(StatusException.class).bytes(good, RequestBody::onlyEnvelope);
+        Fuzz.allowing(StatusException.class).fuzzBytes(good, RequestBody::unwrapSingleMessage);
     }
 }

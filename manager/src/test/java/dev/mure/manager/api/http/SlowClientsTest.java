@@ -112,7 +112,7 @@ class SlowClientsTest extends HttpServerFixture {
                     "Content-Type: application/proto", "Content-Length: 0", "", ""));
             ByteBuffer head = ByteBuffer.allocate(32);
             assertThat(channel.read(head)).isPositive();
-            long until = System.nanoTime() + LITTLE.answer().multipliedBy(3).toNanos();
+            long until = System.nanoTime() + LITTLE.response().multipliedBy(3).toNanos();
             await().atMost(SOON).pollInterval(PAUSE).until(() -> System.nanoTime() > until);
             long rest = 0;
             ByteBuffer buffer = ByteBuffer.allocate(1 << 16);

@@ -125,7 +125,7 @@ class AgentReportTest {
         if (!decided.mutations().isEmpty()) {
             state.apply(decided.mutations(), Optional.empty());
         }
-        assertThat(decided.answer().getIndex()).isEqualTo(state.current().index());
+        assertThat(decided.response().getIndex()).isEqualTo(state.current().index());
         return decided.mutations();
     }
 

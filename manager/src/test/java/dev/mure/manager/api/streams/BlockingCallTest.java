@@ -37,7 +37,7 @@ class BlockingCallTest {
         server = InProcessServerBuilder.forName(name).addService(new DispatchGrpc.DispatchImplBase() {
             @Override
             public StreamObserver<AgentStreamMessage> serveStream(StreamObserver<TaskInput> out) {
-                BlockingCall<AgentStreamMessage, TaskInput> taken = BlockingCall.over(out);
+                BlockingCall<AgentStreamMessage, TaskInput> taken = BlockingCall.bidirectional(out);
                 served.add(taken);
                 return taken;
             }

@@ -27,7 +27,7 @@ class LogMergerTest {
     void linesComeInTheOrderOfTime() throws Exception {
         add("a");
         add("b");
-        merge.close();
+        merge.finishAdding();
         bring("a", true, 1, 4, 5);
         bring("b", true, 2, 3, 6);
         assertThat(all()).containsExactly("a1", "b2", "b3", "a4", "a5", "b6");
@@ -37,11 +37,11 @@ class LogMergerTest {
     void aTaskThatIsBehindIsWaitedFor() throws Exception {
         add("a");
         add("b");
-        merge.close();
+        merge.finishAdding();
         bring("a", true, 5);
         Thread late = Thread.ofVirtual().unstarted(() -> {
             put("b", lines(true, 1));
-            merge.end("b");
+            merge.remove("b");
         });
         late.start();
         assertThat(all()).containsExactly("b1", "a5");
@@ -62,7 +62,7 @@ class LogMergerTest {
         add("b");
         add("c");
         bring("b", true);
-        merge.passOver("c");
+        merge.stopWaitingFor("c");
         bring("a", false, 5);
         assertThat(words(merge.take().orElseThrow())).as("b is up to date").isEmpty();
         assertThat(words(merge.take().orElseThrow())).containsExactly("a5");
@@ -77,9 +77,9 @@ class LogMergerTest {
                 put("a", lines(false, i));
                 brought.set(i);
             }
-            merge.end("a");
+            merge.remove("a");
         });
-        merge.close();
+        merge.finishAdding();
         assertThat(words(merge.take().orElseThrow())).containsExactly("a1");
         assertThat(brought.get()).isLessThanOrEqualTo(1);
         assertThat(all()).containsExactly("a2", "a3");
@@ -89,7 +89,7 @@ class LogMergerTest {
     @Test
     void whoWaitsForASilentTaskHearsThatItIsInVain() throws Exception {
         add("a");
-        merge.passOver("a");
+        merge.stopWaitingFor("a");
         Thread.ofVirtual().start(merge::stop);
         assertThat(merge.take()).isEmpty();
     }
@@ -113,7 +113,7 @@ class LogMergerTest {
         Thread.ofVirtual().start(() -> {
             put(taskId, lines(last, times));
             if (last) {
-                merge.end(taskId);
+                merge.remove(taskId);
             }
         });
     }

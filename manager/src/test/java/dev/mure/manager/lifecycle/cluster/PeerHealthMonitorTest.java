@@ -41,13 +41,13 @@ class PeerHealthMonitorTest {
         Instant alive = Instant.now();
         assertThat(healthy).isTrue();
         dead.addAll(Set.of("b-1", "c-1"));
-        assertThat(pulse.lost()).as("while a leader is known").isEmpty();
+        assertThat(pulse.lossReason()).as("while a leader is known").isEmpty();
         assertThat(pulse.leaderlessSince()).isEmpty();
 
         leader = Optional.empty();
 
-        await().atMost(TIMEOUT).until(() -> pulse.lost().isPresent() && !healthy);
-        assertThat(pulse.lost().orElseThrow()).startsWith("2 of 3 managers are unreachable: b-1 (h2:1) since ")
+        await().atMost(TIMEOUT).until(() -> pulse.lossReason().isPresent() && !healthy);
+        assertThat(pulse.lossReason().orElseThrow()).startsWith("2 of 3 managers are unreachable: b-1 (h2:1) since ")
                 .contains("c-1 (h3:1) since ").contains("; more than half must be online");
         assertThat(pulse.leaderlessSince()).hasValueSatisfying(since -> assertThat(since).isAfterOrEqualTo(alive));
     }
@@ -58,13 +58,13 @@ class PeerHealthMonitorTest {
         leader = Optional.empty();
         pulse.start();
         await().atMost(TIMEOUT).until(() -> answered.containsAll(Set.of("c-1", "not b-1")));
-        assertThat(pulse.lost()).isEmpty();
+        assertThat(pulse.lossReason()).isEmpty();
     }
 
     @Test
     void nothingIsSaidOfManagersThatWereNotAskedYet() {
         leader = Optional.empty();
-        assertThat(pulse.lost()).isEmpty();
+        assertThat(pulse.lossReason()).isEmpty();
     }
 
     @Test
@@ -72,11 +72,11 @@ class PeerHealthMonitorTest {
         dead.addAll(Set.of("b-1", "c-1"));
         leader = Optional.empty();
         pulse.start();
-        await().atMost(TIMEOUT).until(() -> pulse.lost().isPresent());
+        await().atMost(TIMEOUT).until(() -> pulse.lossReason().isPresent());
 
         dead.remove("c-1");
 
-        await().atMost(TIMEOUT).until(() -> pulse.lost().isEmpty());
+        await().atMost(TIMEOUT).until(() -> pulse.lossReason().isEmpty());
     }
 
     @Test
@@ -93,7 +93,7 @@ class PeerHealthMonitorTest {
             answered.remove("not d-1");
             await().atMost(TIMEOUT).until(() -> answered.contains("not d-1"));
         }
-        assertThat(pulse.lost()).as("two of four would be too few").isEmpty();
+        assertThat(pulse.lossReason()).as("two of four would be too few").isEmpty();
     }
 
     private long answer(String peer) throws IOException {

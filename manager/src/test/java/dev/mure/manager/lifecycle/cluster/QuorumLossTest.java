@@ -12,10 +12,10 @@ class QuorumLossTest {
 
     private static final ZoneId UTC = ZoneOffset.UTC;
     private static final Instant NOW = Instant.parse("2026-11-25T12:02:00Z");
-    private static final QuorumLoss.Silent M2 =
-            new QuorumLoss.Silent("m2", "10.0.0.2:7370", Instant.parse("2026-11-25T12:01:05.7Z"));
-    private static final QuorumLoss.Silent M3 =
-            new QuorumLoss.Silent("m3", "10.0.0.3:7370", Instant.parse("2026-11-24T23:59:59Z"));
+    private static final QuorumLoss.UnreachableManager M2 =
+            new QuorumLoss.UnreachableManager("m2", "10.0.0.2:7370", Instant.parse("2026-11-25T12:01:05.7Z"));
+    private static final QuorumLoss.UnreachableManager M3 =
+            new QuorumLoss.UnreachableManager("m3", "10.0.0.3:7370", Instant.parse("2026-11-24T23:59:59Z"));
 
     private static final String WHAT_TO_DO =
             "more than half must be online: start them again, or, only if they are gone for"
@@ -40,6 +40,6 @@ class QuorumLossTest {
         assertThat(QuorumLoss.of(2, List.of(M2), NOW, UTC)).contains("1 of 2 managers is unreachable: "
                 + "m2 (10.0.0.2:7370) since 12:01:05; " + WHAT_TO_DO);
         assertThat(QuorumLoss.of(4, List.of(M2, M3), NOW, UTC)).isPresent();
-        assertThat(List.of(1, 2, 3, 4, 5)).extracting(QuorumLoss::needed).containsExactly(1, 2, 2, 3, 3);
+        assertThat(List.of(1, 2, 3, 4, 5)).extracting(QuorumLoss::quorumSize).containsExactly(1, 2, 2, 3, 3);
     }
 }

@@ -21,13 +21,13 @@ class ManagerCertificateTest {
     void aMemberNeedsAManagersCertificate(@TempDir Path dir) throws Exception {
         DataDirectory directory = DataDirectory.open(dir);
         CredentialFile file = new CredentialFile(directory);
-        assertThatThrownBy(() -> ManagerCertificate.ofMember(directory)).isInstanceOf(StartupException.class)
+        assertThatThrownBy(() -> ManagerCertificate.require(directory)).isInstanceOf(StartupException.class)
                 .hasMessageContaining(file.path() + " holds no manager's certificate: bring it back");
         file.write(trust.credentials("n1", NodeRole.WORKER));
-        assertThatThrownBy(() -> ManagerCertificate.ofMember(directory)).isInstanceOf(StartupException.class);
+        assertThatThrownBy(() -> ManagerCertificate.require(directory)).isInstanceOf(StartupException.class);
         Credentials manager = trust.credentials("n1", NodeRole.MANAGER);
         file.write(manager);
-        assertThat(ManagerCertificate.ofMember(directory)).isEqualTo(manager);
+        assertThat(ManagerCertificate.require(directory)).isEqualTo(manager);
         file.delete();
         assertThat(ManagerCertificate.find(directory)).isEmpty();
     }

@@ -2,7 +2,7 @@ package dev.mure.manager.lifecycle.join;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.lifecycle.join.StandbyFile.Note;
+import dev.mure.manager.lifecycle.join.StandbyFile.Contents;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,14 +20,14 @@ class StandbyFileTest {
     Path directory;
 
     static Stream<Arguments> stored() {
-        return Stream.of(Arguments.of("managers=a:1,[::1]:2\n", new Note(List.of("a:1", "[::1]:2"), true)),
-                Arguments.of("managers=\n", new Note(List.of(), true)),
-                Arguments.of("demoted=false\nmanagers=a:1\n", new Note(List.of("a:1"), false)));
+        return Stream.of(Arguments.of("managers=a:1,[::1]:2\n", new Contents(List.of("a:1", "[::1]:2"), true)),
+                Arguments.of("managers=\n", new Contents(List.of(), true)),
+                Arguments.of("demoted=false\nmanagers=a:1\n", new Contents(List.of("a:1"), false)));
     }
 
     @ParameterizedTest
     @MethodSource("stored")
-    void whatReleasedBuildsWroteIsReadAndWrittenAlike(String text, Note note) throws IOException {
+    void whatReleasedBuildsWroteIsReadAndWrittenAlike(String text, Contents note) throws IOException {
         Path path = Files.writeString(directory.resolve("standby"), text);
         StandbyFile file = new StandbyFile(directory);
         assertThat(file.read()).isEqualTo(note);
@@ -40,6 +40,6 @@ class StandbyFileTest {
 
     @Test
     void aNodeWithoutTheFileWasNotDemoted() throws IOException {
-        assertThat(new StandbyFile(directory).read()).isEqualTo(new Note(List.of(), false));
+        assertThat(new StandbyFile(directory).read()).isEqualTo(new Contents(List.of(), false));
     }
 }

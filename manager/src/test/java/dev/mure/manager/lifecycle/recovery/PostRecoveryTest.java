@@ -26,7 +26,7 @@ class PostRecoveryTest {
                 node("both"), manager("both"), session("both", "left"),
                 node("agent"), session("agent", "left")));
 
-        ClusterState after = apply(before, PostRecovery.note("left-1", false).decide(before, 1).mutations());
+        ClusterState after = apply(before, PostRecovery.decision("left-1", false).decide(before, 1).mutations());
 
         assertThat(after.cluster().orElseThrow().getEpoch()).isEqualTo(5);
         assertThat(after.nodes()).extracting(Node::getId).containsExactly("agent", "both", "left");
@@ -41,12 +41,12 @@ class PostRecoveryTest {
                 Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
                 node("left"), manager("left"), node("agent"), session("agent", "left")));
 
-        ClusterState after = apply(before, PostRecovery.note("left-1", true).decide(before, 1_000).mutations());
+        ClusterState after = apply(before, PostRecovery.decision("left-1", true).decide(before, 1_000).mutations());
 
         assertThat(after.cluster().orElseThrow().getAgentsAwaitedUntilClockMillis()).isEqualTo(301_000);
         assertThat(after.node("agent").orElseThrow().getSession().getManagerId()).as("a manager that is none")
                 .isEmpty();
-        assertThat(PostRecovery.note("left-1", false).decide(before, 1_000).mutations()).hasSize(1);
+        assertThat(PostRecovery.decision("left-1", false).decide(before, 1_000).mutations()).hasSize(1);
     }
 
     private static ClusterState apply(ClusterState state, List<Mutation> mutations) {

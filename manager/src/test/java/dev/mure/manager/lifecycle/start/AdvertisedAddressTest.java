@@ -26,12 +26,12 @@ class AdvertisedAddressTest {
         "'', 127.0.0.1"
     })
     void isTheOneThatOthersReach(String machine, String advertised) throws Exception {
-        assertThat(AdvertisedAddress.among(links(machine))).isEqualTo(advertised);
+        assertThat(AdvertisedAddress.fromLinks(links(machine))).isEqualTo(advertised);
     }
 
     @Test
     void severalAreListedInOneLine() {
-        assertThatThrownBy(() -> AdvertisedAddress.among(links("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
+        assertThatThrownBy(() -> AdvertisedAddress.fromLinks(links("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
                 .isInstanceOf(UsageException.class)
                 .hasMessage(
                         "this machine has several addresses, 10.0.0.1 (eth0), 192.168.1.1 (eth1): add --advertise with"
@@ -40,8 +40,8 @@ class AdvertisedAddressTest {
 
     @Test
     void whoJoinsIsFoundWhereItTalksToTheOthers() {
-        assertThat(AdvertisedAddress.towards(List.of("127.0.0.1:7370"))).contains("127.0.0.1");
-        assertThat(AdvertisedAddress.towards(List.of("no address", "127.0.0.1:7370"))).contains("127.0.0.1");
+        assertThat(AdvertisedAddress.fromRouteTo(List.of("127.0.0.1:7370"))).contains("127.0.0.1");
+        assertThat(AdvertisedAddress.fromRouteTo(List.of("no address", "127.0.0.1:7370"))).contains("127.0.0.1");
     }
 
     private static List<NetworkLink> links(String machine) {

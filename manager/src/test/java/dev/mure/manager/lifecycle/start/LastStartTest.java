@@ -22,21 +22,21 @@ class LastStartTest {
     @Test
     void isReadAsItWasWrittenUntilTheNodeLeaves() throws IOException {
         DataDirectory directory = DataDirectory.open(dir);
-        assertThat(LastStart.in(dir)).isEqualTo(LastStart.in(dir.resolve("missing")));
+        assertThat(LastStart.read(dir)).isEqualTo(LastStart.read(dir.resolve("missing")));
 
         TOLD.write(directory);
-        assertThat(LastStart.in(dir)).isEqualTo(TOLD);
+        assertThat(LastStart.read(dir)).isEqualTo(TOLD);
 
-        LastStart.forget(directory);
-        assertThat(LastStart.in(dir).advertise()).isEmpty();
+        LastStart.delete(directory);
+        assertThat(LastStart.read(dir).advertise()).isEmpty();
     }
 
     @Test
     void whereTheOthersKnowItCountsMore() {
-        assertThat(TOLD.at(Optional.empty())).isEqualTo(TOLD);
-        assertThat(TOLD.at(NodeAddress.parse("[fd00::1]:7371")).listen()).contains("fd00::1");
+        assertThat(TOLD.withRaftAddress(Optional.empty())).isEqualTo(TOLD);
+        assertThat(TOLD.withRaftAddress(NodeAddress.parse("[fd00::1]:7371")).listen()).contains("fd00::1");
 
-        LastStart moved = TOLD.at(NodeAddress.parse("10.0.0.9:7000"));
+        LastStart moved = TOLD.withRaftAddress(NodeAddress.parse("10.0.0.9:7000"));
         assertThat(moved.advertise()).contains("10.0.0.9");
         assertThat(moved.raftPort()).contains(7000);
         assertThat(moved.listen()).as("where it is no more").isEmpty();

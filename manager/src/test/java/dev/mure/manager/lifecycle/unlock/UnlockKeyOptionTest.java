@@ -16,26 +16,26 @@ import org.junit.jupiter.api.io.TempDir;
 
 class UnlockKeyOptionTest {
 
-    private final UnlockKey key = UnlockKey.fresh(new Random(1));
+    private final UnlockKey key = UnlockKey.generate(new Random(1));
 
     @TempDir
     Path directory;
 
     @Test
     void readsFilesAsEditorsAndShellsSaveThem() throws IOException {
-        for (byte[] saved : new byte[][]{(key.text() + "\n").getBytes(StandardCharsets.UTF_8),
-            ("\uFEFF" + key.text() + "\r\n").getBytes(StandardCharsets.UTF_8),
-            ("\uFEFF" + key.text() + "\r\n").getBytes(StandardCharsets.UTF_16LE)}) {
+        for (byte[] saved : new byte[][]{(key.format() + "\n").getBytes(StandardCharsets.UTF_8),
+            ("\uFEFF" + key.format() + "\r\n").getBytes(StandardCharsets.UTF_8),
+            ("\uFEFF" + key.format() + "\r\n").getBytes(StandardCharsets.UTF_16LE)}) {
             assertThat(in(saved)).contains(key);
         }
     }
 
     @Test
     void saysWhyAFileIsNoTextWithoutRepeatingIt() {
-        assertThatThrownBy(() -> in(key.text().getBytes(StandardCharsets.UTF_16LE)))
+        assertThatThrownBy(() -> in(key.format().getBytes(StandardCharsets.UTF_16LE)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--unlock-key-file " + directory.resolve("key") + ": line 1 has a zero byte")
-                .hasMessageNotContaining(key.text());
+                .hasMessageNotContaining(key.format());
     }
 
     private Optional<UnlockKey> in(byte[] saved) throws IOException {

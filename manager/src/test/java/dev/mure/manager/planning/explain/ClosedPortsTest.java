@@ -32,7 +32,7 @@ class ClosedPortsTest {
 
     private String words() {
         ClusterState state = scenario.state();
-        return ClosedPorts.words(state, state.services().iterator().next());
+        return ClosedPorts.describe(state, state.services().iterator().next());
     }
 
     @Test

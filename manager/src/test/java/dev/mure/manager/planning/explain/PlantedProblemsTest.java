@@ -357,7 +357,7 @@ class PlantedProblemsTest {
     }
 
     private static void explained(Planted planted) {
-        List<Explanation> all = all(planted.made, ManagerObservations.ALL);
+        List<Explanation> all = all(planted.made, ManagerObservations.HEALTHY);
         Explanation found = all.stream()
                 .filter(one -> one.getCause().equals(planted.cause.code()) && one.getName().equals(planted.name))
                 .findFirst()
@@ -522,21 +522,21 @@ class PlantedProblemsTest {
         Scenario failed = fail(web, web.newest(1), TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                 "task: unhealthy container: no peers");
 
-        assertThat(all(failed, ManagerObservations.ALL).getFirst().getStep())
+        assertThat(all(failed, ManagerObservations.HEALTHY).getFirst().getStep())
                 .contains("have them call web.1, web.2 and so on: web and tasks.web lead to healthy tasks only");
     }
 
     @Test
     void whereAllIsWellNothingIsSaid() {
-        assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.ALL)).isEmpty();
+        assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.HEALTHY)).isEmpty();
         assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)
-                .settleFor(30_000), ManagerObservations.ALL)).as("an empty node that is drained is as wanted").isEmpty();
+                .settleFor(30_000), ManagerObservations.HEALTHY)).as("an empty node that is drained is as wanted").isEmpty();
     }
 
     @Test
     void whoAsksForOneNodeHearsThatItIsDrained() {
         Scenario web = Scenario.nodes(2).availability("n1", Node.Availability.DRAIN);
-        Explanation drained = new Explanations(web.state(), web.now(), ManagerObservations.ALL)
+        Explanation drained = new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY)
                 .of(web.state().node("n1").orElseThrow()).getFirst();
         assertThat(drained.getSummary()).isEqualTo("drained");
         assertThat(drained.getCommand()).isEqualTo("mure node update --availability active n1");
@@ -583,7 +583,7 @@ class PlantedProblemsTest {
         }
         web.settleFor(31_000);
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(node);
-        Explanation avoided = all(web, ManagerObservations.ALL).getFirst();
+        Explanation avoided = all(web, ManagerObservations.HEALTHY).getFirst();
         assertThat(avoided.getCause()).isEqualTo("node-avoided");
         assertThat(avoided.getName()).isEqualTo(node);
         assertThat(avoided.getLastOutputList()).containsExactly("last words");
@@ -592,7 +592,7 @@ class PlantedProblemsTest {
     @Test
     void slotsWithOneTroubleAreToldTogetherAndThePauseIsCounted() {
         Scenario web = Scenario.nodes(1).create("bad", 3).settle().pass(1_000);
-        List<Explanation> all = all(web, ManagerObservations.ALL);
+        List<Explanation> all = all(web, ManagerObservations.HEALTHY);
         assertThat(all).hasSize(1);
         assertThat(all.getFirst().getOthersList()).containsExactly("web.2", "web.3");
         assertThat(Durations.toSeconds(all.getFirst().getNextTry())).isEqualTo(4);

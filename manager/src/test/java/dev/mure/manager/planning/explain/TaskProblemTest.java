@@ -21,7 +21,7 @@ class TaskProblemTest {
 
     private static String ofNewest(Scenario web) {
         Task newest = web.state().tasksOfSlot("web", 1).getLast();
-        return new TaskProblem(web.state()).of(newest);
+        return new TaskProblem(web.state()).describe(newest);
     }
 
     private static ServiceView view(Scenario web) {
@@ -55,7 +55,7 @@ class TaskProblemTest {
                 .create("crash", 2, restart -> restart.setMaxAttempts(1).setDelay(Durations.fromSeconds(1)))
                 .settleFor(20_000);
         web.update(spec -> spec.setRestart(spec.getRestart().toBuilder().setMaxAttempts(0)));
-        assertThat(new TaskProblem(web.state()).of(web.state().tasksOfSlot("web", 2).getLast()))
+        assertThat(new TaskProblem(web.state()).describe(web.state().tasksOfSlot("web", 2).getLast()))
                 .endsWith("; not started again: its restart policy was another one when it ended");
     }
 
@@ -91,7 +91,7 @@ class TaskProblemTest {
     @Test
     void aTaskThatNoNodeReachesSaysSo() {
         Scenario web = Scenario.nodes(2).create("web", 1).settle().publish(8080).scale(2);
-        assertThat(new TaskProblem(web.state()).of(web.state().tasksOfSlot("web", 1).getLast()))
+        assertThat(new TaskProblem(web.state()).describe(web.state().tasksOfSlot("web", 1).getLast()))
                 .isEqualTo("gets no connections from published ports: its node runs an older agent");
         assertThat(web.state().tasksOfSlot("web", 2).getLast().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent)");
@@ -102,7 +102,7 @@ class TaskProblemTest {
     void datagramsReachOnlyTasksOfNewerAgents() {
         Scenario dns = Scenario.nodes(2).agentOfLevel("n1", 4).agentOfLevel("n2", 4).create("dns", 1).settle()
                 .publish(53, PortConfig.Protocol.UDP).scale(2);
-        assertThat(new TaskProblem(dns.state()).of(dns.state().tasksOfSlot("web", 1).getLast()))
+        assertThat(new TaskProblem(dns.state()).describe(dns.state().tasksOfSlot("web", 1).getLast()))
                 .isEqualTo("gets no datagrams from published ports: its node runs an older agent");
         assertThat(dns.state().tasksOfSlot("web", 2).getLast().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent)");

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class UrgencyTest {
 
     private static List<Explanation> all(Scenario cluster) {
-        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.ALL).all();
+        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.HEALTHY).all();
     }
 
     private static long second(Scenario cluster) {

@@ -29,7 +29,7 @@ class ForecastTest {
         assertThat(waves(forecast)).isEqualTo("1, 2, 3");
         assertThat(forecast.peakExtraTasks()).isZero();
         assertThat(forecast.blockers()).isEmpty();
-        assertThat(forecast.slotsLeftOut()).isZero();
+        assertThat(forecast.slotsOmitted()).isZero();
     }
 
     @Test
@@ -158,8 +158,8 @@ class ForecastTest {
         Scenario cluster = running(5);
         Forecast forecast = Forecast.of(cluster.state(), "web", revision(cluster, "redis:2"), cluster.now(),
                 () -> ++steps[0] < 6);
-        assertThat(forecast.slotsLeftOut()).isPositive();
-        assertThat(forecast.slotsLeftOut()
+        assertThat(forecast.slotsOmitted()).isPositive();
+        assertThat(forecast.slotsOmitted()
                 + forecast.waves().stream().mapToInt(wave -> wave.moves().size()).sum()).isEqualTo(5);
         assertThat(forecast.durationMillis()).isEmpty();
     }

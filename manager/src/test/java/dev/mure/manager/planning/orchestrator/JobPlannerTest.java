@@ -38,7 +38,7 @@ class JobPlannerTest {
         assertThat(started(job)).isEqualTo(2);
         for (int slot = 1; slot <= 5; slot++) {
             runs(job, slot).observe(slot, COMPLETE);
-            assertThat(job.state().tasksOfService("web").stream().filter(TaskStates::wanted))
+            assertThat(job.state().tasksOfService("web").stream().filter(TaskStates::isDesired))
                     .hasSize(Math.min(2, 5 - slot));
         }
         job.settleFor(60_000).leaderChange();

@@ -95,7 +95,7 @@ class LargeChangesTest {
             state = apply(state, plan.mutations()).state();
             seen.add(count(state));
             long now = state.clockMillis();
-            changes = Changes.due(plan.wakeups().at().entrySet().stream().filter(each -> each.getValue() <= now)
+            changes = Changes.due(plan.wakeups().times().entrySet().stream().filter(each -> each.getValue() <= now)
                     .map(Map.Entry::getKey).toList());
         }
         assertThat(seen).containsExactly(tasks.split(" ", -1));
@@ -104,7 +104,7 @@ class LargeChangesTest {
     }
 
     private static String count(ClusterState state) {
-        List<String> nodes = state.tasks().stream().filter(TaskStates::wanted).map(task -> task.getNodeId()).toList();
+        List<String> nodes = state.tasks().stream().filter(TaskStates::isDesired).map(task -> task.getNodeId()).toList();
         return nodes.size() + "/" + nodes.stream().filter(node -> !node.isEmpty()).count();
     }
 

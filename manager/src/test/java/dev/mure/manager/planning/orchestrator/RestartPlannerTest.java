@@ -105,7 +105,7 @@ class RestartPlannerTest {
         Scenario web = Scenario.nodes(1).create("crash", 1, restart -> restart.setDelay(Durations.fromSeconds(1))
                 .setWindow(Durations.fromSeconds(30))
                 .setMaxAttempts(5)).settleFor(120_000);
-        assertThat(web.state().tasksOfSlot("web", 1)).noneMatch(TaskStates::wanted)
+        assertThat(web.state().tasksOfSlot("web", 1)).noneMatch(TaskStates::isDesired)
                 .last()
                 .satisfies(last -> assertThat(last.getRestart().getAttempts()).isEqualTo(5));
     }

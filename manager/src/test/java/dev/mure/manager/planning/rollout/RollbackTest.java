@@ -190,11 +190,11 @@ class RollbackTest {
     void whatIsFinishedOrTurnedBackAlreadyCannotBeAborted() {
         Scenario web = stable(2).update("v2").settleFor(10_000);
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Refused("service web has no update in progress: to go back from"
+                .isEqualTo(new RolloutControl.Outcome.Rejected("service web has no update in progress: to go back from"
                         + " a finished one use `service rollback`"));
         web.rollback();
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Refused("service web is on its way back already, to revision 1:"
+                .isEqualTo(new RolloutControl.Outcome.Rejected("service web is on its way back already, to revision 1:"
                         + " pause it, or update the service"));
     }
 

@@ -49,7 +49,7 @@ class RolloutOrderTest {
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
         assertThat(web.tasks(1)).as("the old task served all the time").hasSize(2)
                 .first()
-                .satisfies(old -> assertThat(TaskStates.live(old)).isTrue());
+                .satisfies(old -> assertThat(TaskStates.isLive(old)).isTrue());
     }
 
     @Test

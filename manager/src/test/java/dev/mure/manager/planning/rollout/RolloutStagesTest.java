@@ -158,10 +158,10 @@ class RolloutStagesTest {
     void whatIsNotUnderWayCannotBePausedAndSaysWhy() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
         assertThat(RolloutControl.pause(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Refused(
+                .isEqualTo(new RolloutControl.Outcome.Rejected(
                         "service web has no rollout in progress that could be paused"));
         assertThat(RolloutControl.resume(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Refused(
+                .isEqualTo(new RolloutControl.Outcome.Rejected(
                         "service web has no paused rollout that could be resumed"));
     }
 

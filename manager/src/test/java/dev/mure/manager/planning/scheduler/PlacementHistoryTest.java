@@ -78,7 +78,7 @@ class PlacementHistoryTest {
         List<Task> there = world.state().tasksOfSlot(service, slot);
         if (there.isEmpty()) {
             world.task(service, slot);
-        } else if (there.stream().filter(task -> !TaskStates.ended(task)).count() < 3) {
+        } else if (there.stream().filter(task -> !TaskStates.isTerminal(task)).count() < 3) {
             world.successor(service, slot);
         }
     }
@@ -88,21 +88,21 @@ class PlacementHistoryTest {
         boolean others = world.state()
                 .tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .anyMatch(other -> !other.getId().equals(task.getId()) && TaskStates.occupies(other));
+                .anyMatch(other -> !other.getId().equals(task.getId()) && TaskStates.occupiesNode(other));
         switch (random.nextInt(4)) {
             case 0 -> world.stop(task.getId());
             case 1 -> {
-                if (TaskStates.occupies(task)) {
+                if (TaskStates.occupiesNode(task)) {
                     world.observe(task.getId(), TaskState.TASK_STATE_FAILED);
                 }
             }
             case 2 -> {
-                if (TaskStates.wanted(task) && (!others || besides(task))) {
+                if (TaskStates.isDesired(task) && (!others || besides(task))) {
                     world.desire(task.getId(), TaskState.TASK_STATE_RUNNING);
                 }
             }
             default -> {
-                if (!TaskStates.wanted(task)) {
+                if (!TaskStates.isDesired(task)) {
                     world.forget(task.getId());
                 }
             }
@@ -168,7 +168,7 @@ class PlacementHistoryTest {
     }
 
     private static Stream<Task> occupants(ClusterState state, String node) {
-        return state.tasks().stream().filter(task -> TaskStates.occupies(task) && task.getNodeId().equals(node));
+        return state.tasks().stream().filter(task -> TaskStates.occupiesNode(task) && task.getNodeId().equals(node));
     }
 
     private static Stream<String> ports(ClusterState state, Task task) {
@@ -198,7 +198,7 @@ class PlacementHistoryTest {
 
     /** Of what is told to stop before it was seen to start a manager can't know whether it ran; here none did. */
     private static boolean neverRan(Task task) {
-        return heldBack(task) || (!TaskStates.wanted(task)
-                && TaskStates.before(task.getStatus().getState(), TaskState.TASK_STATE_STARTING));
+        return heldBack(task) || (!TaskStates.isDesired(task)
+                && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING));
     }
 }

@@ -143,7 +143,7 @@ final class PlacementScenario {
                                 SetNodeState.newBuilder()
                                         .setNodeId(node)
                                         .setState(NodeState.NODE_STATE_DOWN)
-                                        .setMessage(OutageMessage.message(Instant.EPOCH, 5_000))));
+                                        .setMessage(OutageMessage.format(Instant.EPOCH, 5_000))));
     }
 
     // ---- what happens to nodes
@@ -161,7 +161,7 @@ final class PlacementScenario {
                                 .setHostname(id)
                                 .setOs("linux")
                                 .setArchitecture("x86_64")
-                                .setFeatureLevel(FeatureLevel.OWN)
+                                .setFeatureLevel(FeatureLevel.CURRENT)
                                 .setNanoCpus(4 * CPU)
                                 .setMemoryBytes(8 * GIB)))));
     }
@@ -334,6 +334,6 @@ final class PlacementScenario {
     Optional<String> missingBeside(String task) {
         Task old = state.task(task).orElseThrow();
         Service service = state.service(old.getServiceId()).orElseThrow();
-        return ClusterCapacity.missingBeside(state, service, state.currentRevision(service).orElseThrow(), old);
+        return ClusterCapacity.startFirstBlocker(state, service, state.currentRevision(service).orElseThrow(), old);
     }
 }

@@ -155,7 +155,7 @@ class SchedulerTest {
             web.state()
                     .tasksOnNode("n2")
                     .stream()
-                    .filter(task -> TaskStates.running(task) && TaskStates.wanted(task))
+                    .filter(task -> TaskStates.isRunning(task) && TaskStates.isDesired(task))
                     .forEach(task -> web.observe(task, TaskState.TASK_STATE_FAILED));
             web.pass(1_000).settle();
         }

@@ -80,7 +80,7 @@ class RemovalFenceTest {
     }
 
     private static Explanation explanation(Scenario cluster) {
-        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.ALL).of(cluster.newest(1)).getFirst();
+        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.HEALTHY).of(cluster.newest(1)).getFirst();
     }
 
     @ParameterizedTest
@@ -103,7 +103,7 @@ class RemovalFenceTest {
         assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
         assertThat(explanation(cluster).getSummary()).isEqualTo(WAITS);
         assertThat(explanation(cluster).getDetailsList()).containsExactly("old.1 on n1: is stopping");
-        assertThat(new TaskProblem(cluster.state()).of(cluster.newest(1))).isEqualTo(WAITS);
+        assertThat(new TaskProblem(cluster.state()).describe(cluster.newest(1))).isEqualTo(WAITS);
 
         assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/ready");
     }

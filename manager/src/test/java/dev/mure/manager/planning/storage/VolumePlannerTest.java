@@ -82,7 +82,7 @@ class VolumePlannerTest {
                 .addVolumes(NeighbourVolume.newBuilder().setName("data").setUser(
                         SlotKey.newBuilder().setServiceId(web.service().getId()).setSlot(1)))
                 .build();
-        return web.commit(PredecessorNodes.replaced(web.state(), heir, List.of(left), List.of("data", "unknown"))
+        return web.commit(PredecessorNodes.takeOver(web.state(), heir, List.of(left), List.of("data", "unknown"))
                 .stream()
                 .map(Mutation::toBuilder)
                 .toArray(Mutation.Builder[]::new));
@@ -148,8 +148,8 @@ class VolumePlannerTest {
     void nodesThatShareAMachineKeepWhatIsTheirs() {
         Scenario web = database(2, 1);
         List<Neighbour> beside = List.of(Neighbour.newBuilder().setNodeId("n1").build());
-        assertThat(PredecessorNodes.replaced(web.state(), "n2", beside, List.of("data"))).isEmpty();
-        assertThat(PredecessorNodes.over(web.state(), beside)).isEmpty();
+        assertThat(PredecessorNodes.takeOver(web.state(), "n2", beside, List.of("data"))).isEmpty();
+        assertThat(PredecessorNodes.defunctNodes(web.state(), beside)).isEmpty();
     }
 
     @Test

@@ -37,7 +37,7 @@ class DelayedStopsTest {
 
     private static Scenario web(int replicas) {
         Scenario web = Scenario.nodes(3);
-        List.of("n1", "n2", "n3").forEach(node -> web.agentOfLevel(node, FeatureLevel.OWN));
+        List.of("n1", "n2", "n3").forEach(node -> web.agentOfLevel(node, FeatureLevel.CURRENT));
         return web.create("v1", replicas).publish(8080).label("traefik.http.routers.web.rule").settleFor(6_000);
     }
 
@@ -60,7 +60,7 @@ class DelayedStopsTest {
         for (int i = 0; i < 1_000; i++) {
             if (!leaving(web).isEmpty()) {
                 Task task = leaving(web).getFirst();
-                while (web.state().task(task.getId()).filter(TaskStates::running).isPresent()) {
+                while (web.state().task(task.getId()).filter(TaskStates::isRunning).isPresent()) {
                     assertThat(web.now() - task.getLeaving().getClockMillis()).isLessThan(100_000);
                     web.settleFor(100);
                 }
@@ -99,7 +99,7 @@ class DelayedStopsTest {
         assertThat(secondsServed(web)).isEqualTo(seconds);
         web.settleFor(120_000);
         assertThat(leaving(web)).isEmpty();
-        assertThat(HeldStops.needRelease(web.state())).isFalse();
+        assertThat(HeldStops.needsRelease(web.state())).isFalse();
     }
 
     @Test
@@ -118,7 +118,7 @@ class DelayedStopsTest {
             web.settleFor(1_000);
             for (Set<String> known : proxies) {
                 assertThat(known).isNotEmpty()
-                        .allMatch(id -> web.state().task(id).filter(TaskStates::running).isPresent());
+                        .allMatch(id -> web.state().task(id).filter(TaskStates::isRunning).isPresent());
             }
             proxies.set(second % 15, routed(web));
         }
@@ -142,8 +142,8 @@ class DelayedStopsTest {
     @Test
     void aNewLeaderContinuesTheDelay() {
         Scenario web = web(2).scale(1).settleFor(5_000).passWithoutLeader(8_000).leaderChange();
-        assertThat(new RouteConvergence().look(web.state(), _ -> 0, web.now())).isEmpty();
-        assertThat(new RouteConvergence().look(web.state(), _ -> 0, web.now() + 7_000).orElseThrow().getDelayedList())
+        assertThat(new RouteConvergence().check(web.state(), _ -> 0, web.now())).isEmpty();
+        assertThat(new RouteConvergence().check(web.state(), _ -> 0, web.now() + 7_000).orElseThrow().getDelayedList())
                 .isEmpty();
         assertThat(secondsServed(web)).isEqualTo(20);
     }
@@ -163,7 +163,7 @@ class DelayedStopsTest {
     void aReleasedStopIsNotTakenBack() {
         Scenario web = web(2).scale(1).settleFor(1_000);
         Task task = leaving(web).getFirst();
-        SettledRoutes stale = HeldStops.settled(web.state());
+        SettledRoutes stale = HeldStops.settledRoutes(web.state());
         web.pass(19_000).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
         assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
         delay(web, 600).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
@@ -173,9 +173,9 @@ class DelayedStopsTest {
     @Test
     void theDefaultChangesNeitherTheSpecNorTheFeatureLevel() {
         Scenario web = web(2).scale(1).settleFor(1_000);
-        SettledRoutes settled = HeldStops.settled(web.state());
+        SettledRoutes settled = HeldStops.settledRoutes(web.state());
         assertThat(settled.getDelayedList()).hasSize(1);
-        assertThat(NewFields.in(settled)).isEqualTo(NewFields.NONE);
+        assertThat(NewFields.of(settled)).isEqualTo(NewFields.NONE);
         assertThat(web.service().getEndpoint().hasShutdownDelay()).isFalse();
     }
 
@@ -217,7 +217,7 @@ class DelayedStopsTest {
         RolloutView view = new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout());
         assertThat(view.getWaitingForList()).anySatisfy(line -> assertThat(line).startsWith("web." + old.getSlot()
                 + " keeps its old task serving on " + old.getNodeId() + ", shutdown-delay: 18s left"));
-        assertThat(new TaskProblem(web.state()).of(old)).isEqualTo("keeps serving until its shutdown delay is over");
+        assertThat(new TaskProblem(web.state()).describe(old)).isEqualTo("keeps serving until its shutdown delay is over");
     }
 
     @ParameterizedTest

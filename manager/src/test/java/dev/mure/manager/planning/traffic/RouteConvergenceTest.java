@@ -70,11 +70,11 @@ class RouteConvergenceTest {
 
     /** Looks, has that committed, and says what the task's agent goes by. */
     private TaskState told(String task) {
-        Optional<SettledRoutes> settled = settlement.look(state.current(),
+        Optional<SettledRoutes> settled = settlement.check(state.current(),
                 node -> taken.getOrDefault(node.getId(), 0L), state.nowMillis());
         settled.ifPresent(next -> state.apply(Mutation.newBuilder().setSettleRoutes(next).build()));
         ClusterState now = state.current();
-        return HeldStops.order(now, now.task(task).orElseThrow()).getState();
+        return HeldStops.effectiveDesiredState(now, now.task(task).orElseThrow()).getState();
     }
 
     private void pass(long millis) {
@@ -82,7 +82,7 @@ class RouteConvergenceTest {
     }
 
     private List<String> awaited() {
-        return HeldStops.settled(state.current()).getAwaitedNodeIdsList();
+        return HeldStops.settledRoutes(state.current()).getAwaitedNodeIdsList();
     }
 
     @Test
@@ -94,7 +94,7 @@ class RouteConvergenceTest {
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         taken.put("n2", stopped + 3);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.PAUSE_MILLIS);
+        pass(RouteConvergence.GRACE_MILLIS);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(awaited()).isEmpty();
 
@@ -109,7 +109,7 @@ class RouteConvergenceTest {
     void whoDoesNotConfirmIsNamedAndThenWaitedForNoLonger() {
         long stopped = stop("t1");
         taken.put("n1", stopped);
-        pass(RouteConvergence.NOTICEABLE_MILLIS);
+        pass(RouteConvergence.SLOW_ACK_MILLIS);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(awaited()).containsExactly("n2");
         assertThat(trouble("t1")).isEqualTo("stops when n2 sends it no more connections");
@@ -119,40 +119,40 @@ class RouteConvergenceTest {
         assertThat(told("t1")).as("to a new leader as well").isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(state.current().index()).isEqualTo(index);
         long second = stop("t2");
-        pass(HeldStops.LONGEST_MILLIS - 2_000);
+        pass(HeldStops.MAX_HOLD_MILLIS - 2_000);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(awaited()).containsExactly("n1", "n2");
         taken.put("n1", second);
         taken.put("n2", second);
         assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.PAUSE_MILLIS);
+        pass(RouteConvergence.GRACE_MILLIS);
         assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
     void aTaskWithADrainPeriodIsSaidToEndItsConnections() {
         Service web = state.current().service("web").orElseThrow();
-        long usual = HeldStops.longestMillis(web);
+        long usual = HeldStops.maxStopDelayMillis(web);
         web = web.toBuilder().setEndpoint(web.getEndpoint().toBuilder().setDrainPeriod(Durations.fromSeconds(90)))
                 .build();
-        assertThat(HeldStops.longestMillis(web)).isEqualTo(usual + 90_000);
+        assertThat(HeldStops.maxStopDelayMillis(web)).isEqualTo(usual + 90_000);
         state.apply(Mutation.newBuilder().setPutService(web).build());
         assertThat(trouble("t1")).isEmpty();
         long stopped = stop("t1");
         taken.put("n1", stopped);
         taken.put("n2", stopped);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.PAUSE_MILLIS);
+        pass(RouteConvergence.GRACE_MILLIS);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(trouble("t1")).isEqualTo("stops when its connections have ended, or its drain period has");
-        pass(90_000 + HeldStops.LONGEST_MILLIS);
+        pass(90_000 + HeldStops.MAX_HOLD_MILLIS);
         long _ = stop("t2");
         assertThat(trouble("t1")).as("it got its stop signal").isEmpty();
     }
 
     private String trouble(String task) {
-        return new TaskProblem(state.current()).of(state.current().task(task).orElseThrow());
+        return new TaskProblem(state.current()).describe(state.current().task(task).orElseThrow());
     }
 
     @Test
@@ -161,7 +161,7 @@ class RouteConvergenceTest {
         state.apply(Mutation.newBuilder().setSetNodeState(
                 SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_DOWN)).build());
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.PAUSE_MILLIS);
+        pass(RouteConvergence.GRACE_MILLIS);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
@@ -171,6 +171,6 @@ class RouteConvergenceTest {
         assertThat(told("t4")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         stop("t3");
         assertThat(told("t3")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(HeldStops.settled(state.current())).isEqualTo(SettledRoutes.getDefaultInstance());
+        assertThat(HeldStops.settledRoutes(state.current())).isEqualTo(SettledRoutes.getDefaultInstance());
     }
 }

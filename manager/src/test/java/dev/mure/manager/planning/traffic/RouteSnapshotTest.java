@@ -34,7 +34,7 @@ class RouteSnapshotTest {
         RouteSnapshot before = all(route("web", 1, 10_000), route("db", 1, 1));
         RouteSnapshot after = all(route("web", 2, 10_001), route("db", 1, 1));
 
-        assertThat(after.since(before, 7, true)).containsExactly(Routes.newBuilder().setIndex(7)
+        assertThat(after.diffFrom(before, 7, true)).containsExactly(Routes.newBuilder().setIndex(7)
                 .addChanged(Route.newBuilder().setServiceId("web").setTargetChanges(
                         TargetChanges.newBuilder().addRemovedTaskIds("t1").addAdded(target(10_001, "n1:7375"))))
                 .build());
@@ -44,19 +44,19 @@ class RouteSnapshotTest {
     void aTargetWithAnotherAddressIsRemovedAndAdded() {
         RouteSnapshot after = all(route("web", 1, 1).addTargets(target(2, "moved:7375")));
 
-        assertThat(after.since(all(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges()).isEqualTo(
+        assertThat(after.diffFrom(all(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges()).isEqualTo(
                 TargetChanges.newBuilder().addRemovedTaskIds("t2").addAdded(target(2, "moved:7375")).build());
     }
 
     @Test
     void aNewServiceComesWhole() {
-        assertThat(all(route("web", 1, 2)).since(all(route("db", 1, 1)), 7, true)).containsExactly(
+        assertThat(all(route("web", 1, 2)).diffFrom(all(route("db", 1, 1)), 7, true)).containsExactly(
                 Routes.newBuilder().setIndex(7).addChanged(route("web", 1, 2)).addRemovedServiceIds("db").build());
     }
 
     @Test
     void whatIsTooMuchForOneMessageGoesOnInTheNext() {
-        List<Routes> parts = all(route("a", 1, 40_000), route("b", 1, 40_000), route("c", 1, 40_000)).complete(7);
+        List<Routes> parts = all(route("a", 1, 40_000), route("b", 1, 40_000), route("c", 1, 40_000)).fullSync(7);
 
         assertThat(parts).map(Routes::getComplete).containsExactly(true, false);
         assertThat(parts).map(Routes::getMore).containsExactly(true, false);
@@ -68,7 +68,7 @@ class RouteSnapshotTest {
         RouteSnapshot before = all(route("web", 1, 1).addStarting(target(2, "")).addStarting(target(3, "")));
         RouteSnapshot after = all(route("web", 1, 1).addStarting(target(3, "")).addStarting(target(4, "")));
 
-        Route sent = after.since(before, 7, true).getFirst().getChanged(0);
+        Route sent = after.diffFrom(before, 7, true).getFirst().getChanged(0);
 
         assertThat(sent.getStartingList()).isEmpty();
         assertThat(sent.getStartingChanges()).isEqualTo(TargetChanges.newBuilder()

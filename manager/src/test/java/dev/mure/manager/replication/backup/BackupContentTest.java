@@ -46,7 +46,7 @@ class BackupContentTest {
     void whatANewerBuildWroteIsRefused() throws IOException {
         byte[] whole = written();
         for (BackupHeader newer : List.of(HEADER.toBuilder().setContentFormat(2).build(),
-                HEADER.toBuilder().setFeatureLevel(FeatureLevel.OWN + 1).build())) {
+                HEADER.toBuilder().setFeatureLevel(FeatureLevel.CURRENT + 1).build())) {
             assertThatThrownBy(() -> read(newer, whole)).isInstanceOf(UnsupportedEntryException.class)
                     .hasMessageEndingWith("use the build that wrote it, Mure 9");
         }

@@ -24,9 +24,9 @@ class KeyFileTest {
     Path dir;
 
     private final SecureRandom random = new SecureRandom();
-    private final KeyRing ring = KeyRing.fresh(CLUSTER, 1, random);
-    private final UnlockKey lock = UnlockKey.fresh(random);
-    private final UnlockKey other = UnlockKey.fresh(random);
+    private final KeyRing ring = KeyRing.generate(CLUSTER, 1, random);
+    private final UnlockKey lock = UnlockKey.generate(random);
+    private final UnlockKey other = UnlockKey.generate(random);
     private KeyFile file;
 
     @BeforeEach
@@ -37,7 +37,7 @@ class KeyFileTest {
     @Test
     void whatIsNotLockedIsReadWithTheKeyBesideIt() throws Exception {
         file.create(ring);
-        assertThat(file.locked()).isFalse();
+        assertThat(file.isLocked()).isFalse();
         assertThat(file.open(CLUSTER, Optional.empty()).ring()).isEqualTo(ring);
         assertThat(file.open(CLUSTER, Optional.of(other)).ring()).isEqualTo(ring);
         assertThat(names()).containsExactlyInAnyOrder("data-keys", "data-keys.kek");
@@ -56,7 +56,7 @@ class KeyFileTest {
     void whatIsLockedIsReadWithTheUnlockKeyOnly() throws Exception {
         DataKeys keys = file.create(ring);
         keys.lockWith(new KeyLock(Optional.of(lock), 5));
-        assertThat(file.locked()).isTrue();
+        assertThat(file.isLocked()).isTrue();
         assertThat(names()).containsExactly("data-keys");
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.empty())).isInstanceOf(LockedException.class);
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.of(other))).isInstanceOf(WrongUnlockKeyException.class)
@@ -87,11 +87,11 @@ class KeyFileTest {
     @Test
     void aKeyThatIsAddedIsThereAfterwardsLockedAsTheOthers() throws Exception {
         DataKeys keys = file.create(ring);
-        DataKey second = DataKey.fresh(2, random);
+        DataKey second = DataKey.generate(2, random);
         keys.add(List.of(second));
         assertThat(file.open(CLUSTER, Optional.empty()).ring()).isEqualTo(ring.with(List.of(second)));
         keys.lockWith(new KeyLock(Optional.of(lock), 5));
-        keys.add(List.of(DataKey.fresh(3, random)));
+        keys.add(List.of(DataKey.generate(3, random)));
         assertThat(file.open(CLUSTER, Optional.of(lock)).ring().newestId()).isEqualTo(3);
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.empty())).isInstanceOf(LockedException.class);
     }
@@ -103,7 +103,7 @@ class KeyFileTest {
         keys.add(ring.keys().values(), new KeyLock(Optional.of(lock), 5));
         assertThat(names()).containsExactly("data-keys");
         assertThat(file.open(CLUSTER, Optional.of(lock)).ring()).isEqualTo(ring);
-        keys.add(List.of(DataKey.fresh(2, random)), new KeyLock(Optional.empty(), 4));
+        keys.add(List.of(DataKey.generate(2, random)), new KeyLock(Optional.empty(), 4));
         assertThat(file.open(CLUSTER, Optional.of(lock)).ring().newestId()).isEqualTo(2);
     }
 
@@ -112,7 +112,7 @@ class KeyFileTest {
         file.create(ring).lockWith(new KeyLock(Optional.of(lock), 5));
         String content = HexFormat.of().formatHex(Files.readAllBytes(dir.resolve("data-keys")));
         assertThat(content).doesNotContain(HexFormat.of().formatHex(ring.newest().orElseThrow().encoded()));
-        assertThat(Files.readString(dir.resolve("data-keys"))).doesNotContain(lock.text().substring(10));
+        assertThat(Files.readString(dir.resolve("data-keys"))).doesNotContain(lock.format().substring(10));
     }
 
     @Test
@@ -151,7 +151,7 @@ class KeyFileTest {
         Files.write(dir.resolve("data-keys.kek"), beside);
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.empty())).isInstanceOf(LockedException.class);
         DataKeys again = file.open(CLUSTER, Optional.of(lock));
-        again.add(List.of(DataKey.fresh(2, random)));
+        again.add(List.of(DataKey.generate(2, random)));
         assertThat(names()).containsExactly("data-keys");
     }
 
@@ -160,16 +160,16 @@ class KeyFileTest {
         DataKeys keys = new DataKeys(ring, KeyLock.NONE, (kept, with) -> {
             throw new IOException("disk full");
         }, random);
-        assertThatThrownBy(() -> keys.add(List.of(DataKey.fresh(2, random)))).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> keys.add(List.of(DataKey.generate(2, random)))).isInstanceOf(IOException.class);
         assertThat(keys.ring()).isEqualTo(ring);
     }
 
     @Test
     void unlockKeysHaveAForm() {
-        assertThat(lock.text()).matches("MUREKEY-1-[A-Za-z0-9+/]{43}");
-        assertThat(UnlockKey.parse(" " + lock.text() + "\n")).isEqualTo(lock);
-        assertThat(lock.toString()).doesNotContain(lock.text().substring(10));
-        for (String wrong : List.of("", "MUREKEY-1-", lock.text() + "A", lock.text().substring(1), "MUREKEY-2-x")) {
+        assertThat(lock.format()).matches("MUREKEY-1-[A-Za-z0-9+/]{43}");
+        assertThat(UnlockKey.parse(" " + lock.format() + "\n")).isEqualTo(lock);
+        assertThat(lock.toString()).doesNotContain(lock.format().substring(10));
+        for (String wrong : List.of("", "MUREKEY-1-", lock.format() + "A", lock.format().substring(1), "MUREKEY-2-x")) {
             assertThatThrownBy(() -> UnlockKey.parse(wrong)).isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("mure swarm unlock-key");
         }
@@ -179,9 +179,9 @@ class KeyFileTest {
     void onlySoManyKeysAreKept() {
         KeyRing many = ring;
         for (int id = 2; id <= 40; id++) {
-            many = many.with(List.of(DataKey.fresh(id, random)));
+            many = many.with(List.of(DataKey.generate(id, random)));
         }
-        assertThat(many.keys()).hasSize(KeyRing.KEPT);
+        assertThat(many.keys()).hasSize(KeyRing.MAX_KEYS);
         assertThat(many.keys().firstKey()).isEqualTo(9);
         assertThat(many.toString()).startsWith("9, 10").endsWith("40");
     }

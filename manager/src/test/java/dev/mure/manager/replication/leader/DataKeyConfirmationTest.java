@@ -24,7 +24,7 @@ class DataKeyConfirmationTest {
 
     private final Decisions decisions = new Decisions() {
         @Override
-        public boolean leading() {
+        public boolean isLeader() {
             return true;
         }
 
@@ -32,7 +32,7 @@ class DataKeyConfirmationTest {
         public <R> R commit(Decision<R> decision, Duration timeout) throws RejectedException {
             DecisionResult<R> decided = decision.decide(state, now);
             decided.mutations().forEach(DataKeyConfirmationTest.this::apply);
-            return decided.answer();
+            return decided.response();
         }
     };
 
@@ -48,13 +48,13 @@ class DataKeyConfirmationTest {
     void aKeyIsSettledWhenItIsTheNewestAndNoLongerFresh(int newest, int settled, int asked, long age, int expected)
             throws RejectedException {
         encrypted(newest, settled);
-        DataKeyConfirmation.settle(asked).decide(state, SINCE + age).mutations().forEach(this::apply);
+        DataKeyConfirmation.confirm(asked).decide(state, SINCE + age).mutations().forEach(this::apply);
         assertThat(settled()).isEqualTo(expected);
     }
 
     @Test
     void withoutAClusterThereIsNothingToSettle() throws RejectedException {
-        assertThat(DataKeyConfirmation.settle(1).decide(state, SINCE).answer()).isFalse();
+        assertThat(DataKeyConfirmation.confirm(1).decide(state, SINCE).response()).isFalse();
     }
 
     @Test
@@ -65,18 +65,18 @@ class DataKeyConfirmationTest {
         now = SINCE + 1_000_000;
         logIndex = 70;
         had = 69;
-        settlement.look();
+        settlement.poll();
         assertThat(settled()).isEqualTo(1);
         logIndex = 90;
         had = 70;
-        settlement.look();
+        settlement.poll();
         assertThat(settled()).isEqualTo(2);
 
         encrypted(3, 2);
-        settlement.look();
+        settlement.poll();
         assertThat(settled()).as("of the next key it begins anew").isEqualTo(2);
         had = 90;
-        settlement.look();
+        settlement.poll();
         assertThat(settled()).isEqualTo(3);
     }
 

@@ -32,7 +32,7 @@ class FeatureLevelGateTest {
                 .build()).state();
 
         @Override
-        public boolean leading() {
+        public boolean isLeader() {
             return true;
         }
 
@@ -44,7 +44,7 @@ class FeatureLevelGateTest {
                         Transaction.newBuilder().addAllMutations(decided.mutations()).build());
                 state = applied.state();
             }
-            return decided.answer();
+            return decided.response();
         }
     }
 
@@ -74,21 +74,21 @@ class FeatureLevelGateTest {
 
     @Test
     void whatEverybodyKnowsAsksNobodyAndLeavesTheWayBackOpen() throws Exception {
-        use(ContainerSpec.newBuilder().setImage("web"), ManagerLevel.silent("m2"));
+        use(ContainerSpec.newBuilder().setImage("web"), ManagerLevel.unreachable("m2"));
         assertThat(log.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
     }
 
     @Test
     void onceRaisedNobodyIsAskedAgain() throws Exception {
         use(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2));
-        use(ContainerSpec.newBuilder().setInit(true), ManagerLevel.silent("m2"));
+        use(ContainerSpec.newBuilder().setInit(true), ManagerLevel.unreachable("m2"));
         assertThat(log.state.featureLevel()).isEqualTo(2);
     }
 
     @Test
     void namesWhoIsOlderAndWhoDoesNotAnswer() {
         assertThatThrownBy(() -> use(ContainerSpec.newBuilder().setReadOnly(true).setInit(true),
-                ManagerLevel.of("m2", 0), ManagerLevel.of("m3", 2), ManagerLevel.silent("m4")))
+                ManagerLevel.of("m2", 0), ManagerLevel.of("m3", 2), ManagerLevel.unreachable("m4")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessage("init, read_only: needs a newer version on m2; m4 does not answer");
         assertThat(log.state.revision("web", 1)).isEmpty();
@@ -104,7 +104,7 @@ class FeatureLevelGateTest {
     @Test
     void anOptionalFeatureIsLeftOutWhileAManagerIsOlderOrSilent() throws Exception {
         assertThat(createNetwork("a", ManagerLevel.of("m2", 9)).hasLayout()).isFalse();
-        assertThat(createNetwork("b", ManagerLevel.silent("m2")).hasLayout()).isFalse();
+        assertThat(createNetwork("b", ManagerLevel.unreachable("m2")).hasLayout()).isFalse();
         assertThat(log.state.featureLevel()).isEqualTo(4);
 
         assertThat(createNetwork("c", ManagerLevel.of("m2", 10)).hasLayout()).isTrue();

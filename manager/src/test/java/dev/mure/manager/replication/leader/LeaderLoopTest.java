@@ -79,7 +79,7 @@ class LeaderLoopTest {
 
     @AfterEach
     void stop() {
-        leadership.end();
+        leadership.endTerm();
         clients.shutdownNow();
     }
 
@@ -106,7 +106,7 @@ class LeaderLoopTest {
         lead((state, changed, now) -> {
             assertThat(state.cluster().orElseThrow().getLeaderSinceClockMillis()).isEqualTo(1_000);
             looked.add(changed.nodes());
-            return Plan.NOTHING;
+            return Plan.EMPTY;
         });
         Proposed began = proposed.take();
         assertThat(began.batch().getTransactions(0).getMutations(0).hasLeaderBegan()).isTrue();
@@ -145,7 +145,7 @@ class LeaderLoopTest {
         }
         List<Future<String>> later = Stream.of("n3", "n4", "n5").map(node -> client(put(node))).toList();
         // One of the three is taken up already and waits for room.
-        Awaitility.await().until(() -> leadership.waiting() == 2);
+        Awaitility.await().until(() -> leadership.queueSize() == 2);
         assertThat(proposed).isEmpty();
 
         commit(first.getFirst());
@@ -187,7 +187,7 @@ class LeaderLoopTest {
             throw new IllegalStateException("a mistake");
         });
         assertThatThrownBy(failing::get).cause().isInstanceOfSatisfying(RejectedException.class,
-                refusal -> assertThat(refusal.kind()).isEqualTo(RejectedException.Kind.MISTAKE));
+                refusal -> assertThat(refusal.kind()).isEqualTo(RejectedException.Kind.INTERNAL));
         Future<String> next = client(put("n1"));
         commit(proposed.take());
         assertThat(next.get()).isEqualTo("n1 at 1");
@@ -216,9 +216,9 @@ class LeaderLoopTest {
                 twice.countDown();
                 clock.set(5_000);
             }
-            Plan.Draft plan = new Plan.Draft();
+            Plan.Builder plan = new Plan.Builder();
             if (now < 5_000 && !changed.nodes().isEmpty()) {
-                plan.wake(TimerKey.node("n1"), 5_000);
+                plan.wakeAt(TimerKey.node("n1"), 5_000);
             }
             return plan.build();
         });
@@ -260,7 +260,7 @@ class LeaderLoopTest {
     void aFailingPlannerEndsTheTerm() throws Exception {
         lead((state, changed, now) -> {
             if (changed.nodes().isEmpty()) {
-                return Plan.NOTHING;
+                return Plan.EMPTY;
             }
             throw new IllegalStateException("a bug");
         });
@@ -279,7 +279,7 @@ class LeaderLoopTest {
             leadership.drain(TIMEOUT);
             return true;
         });
-        await("it takes nothing more").atMost(TIMEOUT).until(() -> !leadership.leading());
+        await("it takes nothing more").atMost(TIMEOUT).until(() -> !leadership.isLeader());
         assertThatThrownBy(() -> leadership.commit(put("n2"), TIMEOUT)).isInstanceOf(NotLeadingException.class);
         assertThat(drained.isDone()).isFalse();
 
@@ -324,7 +324,7 @@ class LeaderLoopTest {
         Held held = new Held(put("n1"));
         Future<?> slow = client(held);
         held.begun.await();
-        leadership.end();
+        leadership.endTerm();
         assertThatThrownBy(() -> slow.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).cause()
                 .isInstanceOf(OutcomeUnknownException.class);
         held.goOn.countDown();
@@ -332,7 +332,7 @@ class LeaderLoopTest {
 
     @Test
     void withoutATermNothingIsDecided() {
-        assertThat(leadership.leading()).isFalse();
+        assertThat(leadership.isLeader()).isFalse();
         assertThatThrownBy(() -> leadership.commit(put("n1"), TIMEOUT)).isInstanceOf(NotLeadingException.class);
     }
 
@@ -360,7 +360,7 @@ class LeaderLoopTest {
     }
 
     private void lead(Planner... planners) {
-        leadership.begin(() -> new LeaderLoop(7, this::submit, applied, clock::get,
+        leadership.startTerm(() -> new LeaderLoop(7, this::submit, applied, clock::get,
                 Timestamp::getDefaultInstance, new PlanningRound(List.of(planners)), givenUp::countDown));
     }
 
@@ -393,10 +393,10 @@ class LeaderLoopTest {
 
     private static Planner markNewNodesDown() {
         return (ClusterState state, Changes changed, long now) -> {
-            Plan.Draft plan = new Plan.Draft();
+            Plan.Builder plan = new Plan.Builder();
             changed.nodesIn(state).stream()
                     .filter(node -> node.getState() == NodeState.NODE_STATE_UNKNOWN)
-                    .forEach(node -> plan.nodeState(node.getId(), NodeState.NODE_STATE_DOWN, "new"));
+                    .forEach(node -> plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, "new"));
             return plan.build();
         };
     }

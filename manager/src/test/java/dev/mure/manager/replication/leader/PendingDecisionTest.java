@@ -23,12 +23,12 @@ class PendingDecisionTest {
         ticket.expire(OVER);
         assertThatThrownBy(ticket::await).isInstanceOf(NotLeadingException.class)
                 .hasMessage("the leader is too busy: not begun within 50 ms");
-        assertThat(ticket.takeUp()).isFalse();
+        assertThat(ticket.claim()).isFalse();
     }
 
     @Test
     void whoWaitedForACommitInVainDoesNotKnowItsOutcome() {
-        assertThat(ticket.takeUp()).isTrue();
+        assertThat(ticket.claim()).isTrue();
         ticket.expire(OVER);
         assertThatThrownBy(ticket::await).isInstanceOf(OutcomeUnknownException.class)
                 .hasMessage("not known to be committed after 50 ms");
@@ -37,8 +37,8 @@ class PendingDecisionTest {
     @Test
     void nobodyIsSentAwayBeforeTheirTime() throws Exception {
         ticket.expire(OVER - 1);
-        assertThat(ticket.takeUp()).isTrue();
-        ticket.answer("done");
+        assertThat(ticket.claim()).isTrue();
+        ticket.complete("done");
         ticket.expire(OVER);
         assertThat(ticket.await()).isEqualTo("done");
     }

@@ -71,7 +71,7 @@ class StepFiguresTest {
         AtomicLong ids = new AtomicLong();
         TermDecisions leadership = new TermDecisions();
         try (ExecutorService log = Executors.newSingleThreadExecutor()) {
-            leadership.begin(() -> new LeaderLoop(1,
+            leadership.startTerm(() -> new LeaderLoop(1,
                     _ -> CompletableFuture.supplyAsync(() -> new CommitOutcome.Applied(List.of(), 0), log),
                     start, steps::begin, Timestamp::getDefaultInstance,
                     new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet())), () -> {}));
@@ -91,13 +91,13 @@ class StepFiguresTest {
             return "longest step %.0f ms of CPU, longest wait of a client %.0f ms, all placed after %.0f ms".formatted(
                     steps.longestNanos / 1e6, longestWait / 1e6, (System.nanoTime() - begun) / 1e6);
         } finally {
-            leadership.end();
+            leadership.endTerm();
         }
     }
 
     private static long placed(TermDecisions leadership) throws Exception {
         return leadership.commit((pending, _) -> DecisionResult.unchanged(
-                pending.nodes().stream().mapToLong(node -> pending.countOnNode(node.getId())).sum()), TIMEOUT);
+                pending.nodes().stream().mapToLong(node -> pending.taskCountOnNode(node.getId())).sum()), TIMEOUT);
     }
 
     /** The loop asks for the time when it begins to decide or to plan: what its thread did in between is one step. */

@@ -25,7 +25,7 @@ class WorkQueueTest {
         agenda.add(Changes.everything(state));
 
         List<List<String>> rounds = new ArrayList<>();
-        while (agenda.hasUnseen()) {
+        while (agenda.hasWork()) {
             Changes changes = agenda.take(0, state, 100);
             if (!changes.services().isEmpty()) {
                 rounds.add(List.copyOf(changes.services()));
@@ -44,7 +44,7 @@ class WorkQueueTest {
         Changes taken = agenda.take(0, ClusterState.empty(), 100);
 
         assertThat(taken).isEqualTo(Changes.everything(state));
-        assertThat(agenda.hasUnseen()).isFalse();
+        assertThat(agenda.hasWork()).isFalse();
     }
 
     /** A state of services that have so many tasks each. */

@@ -73,7 +73,7 @@ class DamagedLogTest {
         byte[] padded = Arrays.copyOf(Arrays.copyOf(bytes, sector), bytes.length + 4096);
         for (byte[] torn : List.of(shorter, padded)) {
             Files.write(log, torn);
-            Files.delete(AppliedIndexFile.in(settings));
+            Files.delete(AppliedIndexFile.path(settings));
             try (RaftMember member = RaftBootstrap.restart(settings, TestCluster.inClear())) {
                 TestCluster.awaitTrue("it leads", () -> member.openTerm().isPresent());
                 assertThat(member.feed().current().node("n10")).isPresent();

@@ -33,7 +33,7 @@ class DamagedMetadataTest {
             settings = cluster.settingsOf(cluster.leader());
             identity = cluster.leader().identity();
         }
-        Path file = VotersFile.ofRatis(settings, identity);
+        Path file = VotersFile.ratisPath(settings, identity);
         byte[] whole = Files.readAllBytes(file);
         byte[] flipped = whole.clone();
         flipped[whole.length - 3] ^= 1;
@@ -56,8 +56,8 @@ class DamagedMetadataTest {
             RaftMember member = cluster.leader();
             RaftSettings settings = cluster.settingsOf(member);
             cluster.stop(member);
-            Files.delete(VotersFile.in(settings));
-            Files.write(VotersFile.ofRatis(settings, member.identity()), new byte[]{1, 2, 3});
+            Files.delete(VotersFile.path(settings));
+            Files.write(VotersFile.ratisPath(settings, member.identity()), new byte[]{1, 2, 3});
             assertThatThrownBy(() -> cluster.restart(member)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("raft-meta.conf does not say who the members are")
                     .hasMessageContaining("join as a new manager");
@@ -70,7 +70,7 @@ class DamagedMetadataTest {
             RaftMember member = cluster.leader();
             RaftSettings settings = cluster.settingsOf(member);
             cluster.stop(member);
-            Path file = VoteFile.in(member.identity().groupDir(settings).resolve("current"));
+            Path file = VoteFile.path(member.identity().groupDir(settings).resolve("current"));
             byte[] whole = Files.readAllBytes(file);
             for (byte[] damaged : List.of(new byte[0], Arrays.copyOf(whole, whole.length / 2),
                     "term=0\nvotedFor=\n".getBytes(StandardCharsets.US_ASCII))) {

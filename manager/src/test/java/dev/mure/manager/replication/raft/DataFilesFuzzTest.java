@@ -42,7 +42,7 @@ class DataFilesFuzzTest {
         byte[] good = codec.encode(Batch.newBuilder()
                 .addTransactions(Transaction.newBuilder().setClockMillis(1))
                 .build()).toByteArray();
-        Fuzz.refusing(IOException.class, UnsupportedEntryException.class).bytes(List.of(good),
+        Fuzz.allowing(IOException.class, UnsupportedEntryException.class).fuzzBytes(List.of(good),
                 bytes -> codec.decode(ByteString.copyFrom(bytes)));
     }
 
@@ -54,8 +54,8 @@ class DataFilesFuzzTest {
         DataKeys keys = TestKeys.fresh();
         SnapshotFile.write(file, ClusterState.empty(), position, keys);
         byte[] whole = Files.readAllBytes(file);
-        Fuzz.refusing(IOException.class, UnsupportedEntryException.class)
-                .bytes(List.of(Arrays.copyOf(whole, whole.length - TRAILER)), Fuzz.runs() / 4, bytes -> {
+        Fuzz.allowing(IOException.class, UnsupportedEntryException.class)
+                .fuzzBytes(List.of(Arrays.copyOf(whole, whole.length - TRAILER)), Fuzz.runs() / 4, bytes -> {
                     CRC32C crc = new CRC32C();
                     crc.update(bytes);
                     Files.write(file, ByteBuffer.allocate(bytes.length + TRAILER).put(bytes)
@@ -68,7 +68,7 @@ class DataFilesFuzzTest {
     void identities() throws IOException {
         RaftSettings settings = RaftSettings.of(directory, "127.0.0.1", 1, "127.0.0.1:1");
         String good = "cluster=c1\ngroup=00000000-0000-0000-0000-000000000001\npeer=n1-1\n";
-        Fuzz.refusing(RaftStartException.class).texts(List.of(good), Fuzz.runs() / 4, text -> {
+        Fuzz.allowing(RaftStartException.class).fuzzStrings(List.of(good), Fuzz.runs() / 4, text -> {
             Files.write(directory.resolve("raft-identity"), text.getBytes(StandardCharsets.UTF_8));
             RaftIdentity.load(settings);
         });

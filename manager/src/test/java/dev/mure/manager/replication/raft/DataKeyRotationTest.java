@@ -101,7 +101,7 @@ class DataKeyRotationTest {
             commit(cluster, Mutation.newBuilder().setPutCluster(encrypted(2, 2)).build());
             purge(cluster, away);
             RaftMember back = cluster.restart(away);
-            FatalReason reason = back.died().join();
+            FatalReason reason = back.fatalError().join();
             assertThat(reason.kind()).isEqualTo(FatalReason.Kind.UNREADABLE);
             assertThat(reason.message()).contains(
                     "the snapshot is encrypted with data key 2, and this manager has only 1", "join as a new manager");

@@ -34,11 +34,11 @@ class ForcedRecoveryTest {
             List.copyOf(cluster.members()).forEach(cluster::stop);
             cluster.network().heal();
 
-            ForcedRecovery.Survivor seen = ForcedRecovery.look(settings, cluster.environment());
+            ForcedRecovery.Survivor seen = ForcedRecovery.inspect(settings, cluster.environment());
             assertThat(seen.voters()).hasSize(3);
             assertThat(seen.lastIndex()).isPositive();
             assertThat(seen.lastTerm()).isPositive();
-            assertThat(ForcedRecovery.isMarked(settings)).isFalse();
+            assertThat(ForcedRecovery.hasMarker(settings)).isFalse();
             assertThat(ForcedRecovery.forceNewCluster(settings, settings, cluster.environment())).isEqualTo(seen);
 
             RaftMember alone = cluster.restart(survivor);
@@ -47,9 +47,9 @@ class ForcedRecoveryTest {
             assertThat(alone.voters()).extracting(Voter::peerId).containsExactly(alone.peerId());
             assertThat(alone.feed().current().node("a")).isPresent();
             assertThat(alone.feed().current().node("b")).isPresent();
-            assertThat(alone.recovered()).isTrue();
-            alone.recoveryNoted();
-            assertThat(alone.recovered()).isFalse();
+            assertThat(alone.isRecoveryPending()).isTrue();
+            alone.clearRecoveryMarker();
+            assertThat(alone.isRecoveryPending()).isFalse();
 
             assertThat(cluster.commitSurely("c", "gamma").stateIndex()).isEqualTo(3);
             List.copyOf(cluster.members()).stream().filter(member -> member != alone).forEach(cluster::forget);
@@ -78,7 +78,7 @@ class ForcedRecoveryTest {
             try (RaftMember moved = RaftBootstrap.restart(after, cluster.environment())) {
                 TestCluster.awaitTrue("it leads", () -> moved.openTerm().isPresent());
                 assertThat(moved.feed().current().node("a")).isPresent();
-                assertThat(moved.moved()).isTrue();
+                assertThat(moved.hasMoved()).isTrue();
             }
         }
     }

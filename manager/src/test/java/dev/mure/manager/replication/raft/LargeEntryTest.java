@@ -23,9 +23,9 @@ class LargeEntryTest {
             Transaction large = transaction(LeaderTerm.MAX_TRANSACTION_BYTES - 100);
 
             Batch tooLargeTransaction = batch(term, transaction(LeaderTerm.MAX_TRANSACTION_BYTES + 1), 1);
-            assertThat(TestCluster.outcome(term.submit(tooLargeTransaction))).isInstanceOf(CommitOutcome.Refused.class);
+            assertThat(TestCluster.outcome(term.submit(tooLargeTransaction))).isInstanceOf(CommitOutcome.Dropped.class);
             Batch tooLargeBatch = batch(term, large, 4);
-            assertThat(TestCluster.outcome(term.submit(tooLargeBatch))).isInstanceOf(CommitOutcome.Refused.class);
+            assertThat(TestCluster.outcome(term.submit(tooLargeBatch))).isInstanceOf(CommitOutcome.Dropped.class);
             assertThat(term.isOpen()).isTrue();
 
             int rest = LeaderTerm.MAX_BATCH_BYTES - batch(term, large, 3).getSerializedSize() - 200;

@@ -47,7 +47,7 @@ class LeaderTermTest {
         TestCluster.awaitTrue("all are in the log", () -> raftLog.size() == 50);
         for (int i = 0; i < 50; i++) {
             assertThat(codec.decode(raftLog.get(i).getContent())).isEqualTo(batch(i));
-            raftLog.get(i).applied(List.of(), i);
+            raftLog.get(i).onApplied(List.of(), i);
             assertThat(TestCluster.outcome(futures.get(i))).isEqualTo(new CommitOutcome.Applied(List.of(), i));
         }
         assertThat(term.isOpen()).isTrue();
@@ -64,7 +64,7 @@ class LeaderTermTest {
         CompletableFuture<CommitOutcome> waiting = submitElsewhere(term, batch(64));
         TestCluster.awaitTrue("all are in the log", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT);
         assertThat(waiting).isNotDone();
-        raftLog.getFirst().applied(List.of(), 1);
+        raftLog.getFirst().onApplied(List.of(), 1);
         TestCluster.awaitTrue("the place is taken", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT + 1);
         assertThat(term.isOpen()).isTrue();
         term.close("end of test");
@@ -79,7 +79,7 @@ class LeaderTermTest {
         }
         CompletableFuture<CommitOutcome> waiting = submitElsewhere(term, batch(64));
         term.close("the test says so");
-        assertThat(TestCluster.outcome(waiting)).isInstanceOf(CommitOutcome.Refused.class);
+        assertThat(TestCluster.outcome(waiting)).isInstanceOf(CommitOutcome.Dropped.class);
         assertThat(term.inFlight()).isZero();
     }
 
@@ -97,9 +97,9 @@ class LeaderTermTest {
         CompletableFuture<CommitOutcome> queued = term.submit(batch(1));
         term.close("the test says so");
         assertThat(TestCluster.outcome(handedOver)).isInstanceOf(CommitOutcome.Unknown.class);
-        assertThat(TestCluster.outcome(queued)).isInstanceOf(CommitOutcome.Refused.class);
+        assertThat(TestCluster.outcome(queued)).isInstanceOf(CommitOutcome.Dropped.class);
         goOn.countDown();
-        assertThat(TestCluster.outcome(term.submit(batch(2)))).isInstanceOf(CommitOutcome.Refused.class);
+        assertThat(TestCluster.outcome(term.submit(batch(2)))).isInstanceOf(CommitOutcome.Dropped.class);
         term.close("again");
         assertThat(closed).hasValue(1);
         assertThat(raftLog).as("nothing more reached the log").hasSizeLessThanOrEqualTo(1);
@@ -124,7 +124,7 @@ class LeaderTermTest {
         CompletableFuture<CommitOutcome> stuck = term.submit(batch(0));
         CompletableFuture<CommitOutcome> behind = term.submit(batch(1));
         assertThat(TestCluster.outcome(stuck)).isInstanceOf(CommitOutcome.Unknown.class);
-        assertThat(TestCluster.outcome(behind)).isInstanceOf(CommitOutcome.Refused.class);
+        assertThat(TestCluster.outcome(behind)).isInstanceOf(CommitOutcome.Dropped.class);
         goOn.countDown();
     }
 

@@ -30,20 +30,20 @@ class LeadershipOrderTest {
         private final AtomicInteger leadersFound = new AtomicInteger();
 
         @Override
-        public void termOpened(LeaderTerm term) {
+        public void onTermOpened(LeaderTerm term) {
             threads.add(Thread.currentThread().getName());
             events.add(new Event(true, term.number()));
         }
 
         @Override
-        public void termClosed(LeaderTerm term) {
+        public void onTermClosed(LeaderTerm term) {
             threads.add(Thread.currentThread().getName());
             assertThat(term.isOpen()).isFalse();
             events.add(new Event(false, term.number()));
         }
 
         @Override
-        public void leaderFound() {
+        public void onLeaderFound() {
             leadersFound.incrementAndGet();
         }
     }
@@ -55,11 +55,11 @@ class LeadershipOrderTest {
             for (RaftMember member : cluster.members()) {
                 Recorder recorder = new Recorder();
                 recorders.add(recorder);
-                member.onLeadership(recorder);
+                member.addLeadershipListener(recorder);
             }
             for (int i = 0; i < 5; i++) {
                 RaftMember leader = cluster.leader();
-                leader.handOver(TestCluster.TIMEOUT);
+                leader.transferLeadership(TestCluster.TIMEOUT);
                 cluster.commitSurely("n" + i, "after a change");
             }
         }
@@ -91,7 +91,7 @@ class LeadershipOrderTest {
             assertThat(second.number()).isGreaterThan(first.number());
             assertThat(first.isOpen()).isFalse();
             assertThat(TestCluster.outcome(first.submit(TestCluster.put(first, "a", "old"))))
-                    .isInstanceOf(CommitOutcome.Refused.class);
+                    .isInstanceOf(CommitOutcome.Dropped.class);
             assertThat(TestCluster.outcome(second.submit(TestCluster.put(second, "a", "new"))))
                     .isInstanceOf(CommitOutcome.Applied.class);
         }
@@ -102,7 +102,7 @@ class LeadershipOrderTest {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             RaftMember member = cluster.leader();
             LeaderTerm first = member.openTerm().orElseThrow();
-            member.onLeadership(new FailingOnce());
+            member.addLeadershipListener(new FailingOnce());
             TestCluster.awaitTrue("the term is closed", () -> !first.isOpen());
             assertThat(cluster.commitSurely("a", "in the next term").stateIndex()).isEqualTo(1);
         }
@@ -112,7 +112,7 @@ class LeadershipOrderTest {
         private boolean failed;
 
         @Override
-        public void termOpened(LeaderTerm term) {
+        public void onTermOpened(LeaderTerm term) {
             if (!failed) {
                 failed = true;
                 throw new IllegalStateException("on purpose");
@@ -120,17 +120,17 @@ class LeadershipOrderTest {
         }
 
         @Override
-        public void termClosed(LeaderTerm term) {}
+        public void onTermClosed(LeaderTerm term) {}
     }
 
     @Test
     void leadershipIsHandedOver() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember leader = cluster.leader();
-            assertThat(leader.handOver(Duration.ofSeconds(5))).isTrue();
+            assertThat(leader.transferLeadership(Duration.ofSeconds(5))).isTrue();
             assertThat(leader.openTerm()).isEmpty();
             assertThat(cluster.leader()).isNotSameAs(leader);
-            assertThat(leader.handOver(Duration.ofSeconds(5))).as("nothing to hand over").isTrue();
+            assertThat(leader.transferLeadership(Duration.ofSeconds(5))).as("nothing to hand over").isTrue();
         }
     }
 
@@ -142,7 +142,7 @@ class LeadershipOrderTest {
             RaftMember alive = cluster.followers().getLast();
             cluster.stop(dead);
             cluster.commit("a", "alpha");
-            assertThat(leader.handOver(Duration.ofSeconds(5))).isTrue();
+            assertThat(leader.transferLeadership(Duration.ofSeconds(5))).isTrue();
             TestCluster.awaitTrue("the one that answers leads", () -> alive.openTerm().isPresent());
         }
     }

@@ -57,7 +57,7 @@ class LogBesideSnapshotTest {
         AppendEntriesRequestProto sample = cluster.network().firstWord(cluster.leader().peerId(), away.peerId());
         cluster.stop(away);
         if (lost) {
-            assertThat(cluster.leader().handOver(TestCluster.TIMEOUT)).isTrue();
+            assertThat(cluster.leader().transferLeadership(TestCluster.TIMEOUT)).isTrue();
         }
         cluster.writeUntilPurged(cluster.leader(), had.getIndex() + ENTRIES);
         CompletableFuture<AppendResult> taken = new CompletableFuture<>();

@@ -108,7 +108,7 @@ final class MemberProcess implements AutoCloseable {
                 }, TestKeys.fresh(), Optional.empty());
         RaftMember member = RaftBootstrap.initialise(settings, "c", "n", environment);
         CompletableFuture<Void> _ =
-                member.died().thenAccept(reason -> Runtime.getRuntime().halt(reason.kind().exitCode()));
+                member.fatalError().thenAccept(reason -> Runtime.getRuntime().halt(reason.kind().exitCode()));
         System.out.println(LEADING);
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).lines()
                 .forEach(line -> commit(member, Integer.parseInt(line)));

@@ -60,7 +60,7 @@ class PoisonEntryTest {
         CompletableFuture<CommitOutcome> outcome = new CompletableFuture<>();
         Proposal proposal = new Proposal(TestCluster.put(1, "a", "alpha"), codec,
                 (done, result) -> outcome.complete(result));
-        assertThat(proposal.handOver()).isTrue();
+        assertThat(proposal.tryHandOver()).isTrue();
         TransactionContext context = TransactionContext.newBuilder()
                 .setStateMachine(state)
                 .setLogEntry(entry(1, proposal.getContent()))
@@ -92,7 +92,7 @@ class PoisonEntryTest {
             FatalErrorSignal own = new FatalErrorSignal();
             ReplicatedState state = state(Applier::apply, own);
             assertThatThrownBy(() -> apply(state, 1, content)).isInstanceOf(UnsupportedEntryException.class);
-            assertThat(own.died().get(1, TimeUnit.SECONDS).kind()).isEqualTo(FatalReason.Kind.UNSUPPORTED);
+            assertThat(own.future().get(1, TimeUnit.SECONDS).kind()).isEqualTo(FatalReason.Kind.UNSUPPORTED);
             assertThat(feed.logIndex()).isEqualTo(-1);
         }
     }
@@ -109,7 +109,7 @@ class PoisonEntryTest {
             ReplicatedState state = state(Applier::apply, own);
             ByteString content = ByteString.copyFrom(one.getKey().toByteArray());
             assertThatThrownBy(() -> apply(state, 1, content)).isInstanceOf(UncheckedIOException.class);
-            FatalReason reason = own.died().get(1, TimeUnit.SECONDS);
+            FatalReason reason = own.future().get(1, TimeUnit.SECONDS);
             assertThat(reason.kind()).isEqualTo(FatalReason.Kind.UNREADABLE);
             assertThat(reason.message()).contains("log entry 1: ", one.getValue(), "join as a new manager");
             assertThat(feed.logIndex()).isEqualTo(-1);
@@ -145,16 +145,16 @@ class PoisonEntryTest {
     }
 
     private static FatalReason.Kind kindOfDeath(RaftMember member) throws Exception {
-        FatalReason reason = member.died().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        FatalReason reason = member.fatalError().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(reason.message()).contains("feature level 99");
         return reason.kind();
     }
 
-    private ReplicatedState state(ReplicatedState.Rules rules) {
+    private ReplicatedState state(ReplicatedState.BatchApplier rules) {
         return state(rules, fate);
     }
 
-    private ReplicatedState state(ReplicatedState.Rules rules, FatalErrorSignal fate) {
+    private ReplicatedState state(ReplicatedState.BatchApplier rules, FatalErrorSignal fate) {
         SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotWriter writer =
                 new SnapshotWriter(SnapshotPolicy.DEFAULT, directory, timeout -> {}, () -> 0, System::nanoTime);
@@ -182,21 +182,21 @@ class PoisonEntryTest {
     /** Nobody is told. */
     static final class Ignoring implements ReplicatedState.Observer {
         @Override
-        public void leadershipChanged() {}
+        public void onLeadershipChanged() {}
 
         @Override
-        public void leaderFound() {}
+        public void onLeaderFound() {}
 
         @Override
-        public void leadershipLost() {}
+        public void onLeadershipLost() {}
 
         @Override
-        public void applied(TermIndex entry) {}
+        public void onApplied(TermIndex entry) {}
 
         @Override
-        public void configured(long term, long index, RaftConfigurationProto configuration) {}
+        public void onConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {}
 
         @Override
-        public void closed() {}
+        public void onClosed() {}
     }
 }

@@ -42,7 +42,7 @@ class RaftBootstrapTest {
             assertThatThrownBy(() -> RaftBootstrap.restart(again, TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("in use by another process");
-            assertThat(member.died()).isNotDone();
+            assertThat(member.fatalError()).isNotDone();
         }
     }
 

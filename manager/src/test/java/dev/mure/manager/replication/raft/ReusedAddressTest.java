@@ -37,7 +37,7 @@ class ReusedAddressTest {
                     .isNotInstanceOf(CommitOutcome.Applied.class);
             cluster.restart(third);
             cluster.commitSurely("c", "gamma");
-            cluster.leader().release(wiped.peerId(), TestCluster.TIMEOUT);
+            cluster.leader().removeVoter(wiped.peerId(), TestCluster.TIMEOUT);
             assertThat(cluster.leader().voters()).hasSize(3);
             cluster.awaitEqual();
         }

@@ -44,17 +44,17 @@ class SnapshotTest {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
             TestCluster.awaitTrue("the writer takes a state", () -> {
-                writer.applied(state, TermIndex.valueOf(1, 1), 10);
+                writer.onApplied(state, TermIndex.valueOf(1, 1), 10);
                 return begun.getCount() == 0;
             });
             // The writer is busy: each of these returns at once.
             for (int i = 2; i < 10_000; i++) {
-                writer.applied(state, TermIndex.valueOf(1, i), 10);
+                writer.onApplied(state, TermIndex.valueOf(1, i), 10);
             }
             assertThat(directory.adopt()).contains(TermIndex.valueOf(1, 1));
             mayEnd.countDown();
             TestCluster.awaitTrue("the next one is of now", () -> {
-                writer.applied(state, TermIndex.valueOf(1, 10_000), 10);
+                writer.onApplied(state, TermIndex.valueOf(1, 10_000), 10);
                 return directory.adopt().filter(TermIndex.valueOf(1, 10_000)::equals).isPresent();
             });
         }
@@ -70,16 +70,16 @@ class SnapshotTest {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
             for (int i = 1; i <= 1_000; i++) {
-                writer.applied(state, TermIndex.valueOf(1, i), 10);
+                writer.onApplied(state, TermIndex.valueOf(1, i), 10);
             }
             now.set(Duration.ofSeconds(9).toNanos());
             for (int i = 1_001; i < 2_000; i++) {
-                writer.applied(state, TermIndex.valueOf(1, i), 10);
+                writer.onApplied(state, TermIndex.valueOf(1, i), 10);
             }
             now.set(Duration.ofSeconds(10).toNanos());
             List<TermIndex> adopted = new ArrayList<>();
             TestCluster.awaitTrue("a snapshot", () -> {
-                writer.applied(state, TermIndex.valueOf(1, 2_000), 10);
+                writer.onApplied(state, TermIndex.valueOf(1, 2_000), 10);
                 directory.adopt().ifPresent(adopted::add);
                 return !adopted.isEmpty();
             });

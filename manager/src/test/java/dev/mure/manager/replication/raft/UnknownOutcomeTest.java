@@ -31,7 +31,7 @@ class UnknownOutcomeTest {
             assertThat(TestCluster.outcome(outcome)).isInstanceOf(CommitOutcome.Unknown.class);
             assertThat(term.isOpen()).isFalse();
             assertThat(TestCluster.outcome(term.submit(TestCluster.put(term, "c", "never"))))
-                    .isInstanceOf(CommitOutcome.Refused.class);
+                    .isInstanceOf(CommitOutcome.Dropped.class);
 
             cluster.network().heal();
             cluster.commitSurely("d", "later");

@@ -81,31 +81,31 @@ class VoterChangesTest {
             cluster.stop(dead);
             TestCluster.awaitTrue("the dead one is missed",
                     () -> leader.reachableVoters(Duration.ofSeconds(1)).size() == 2);
-            assertThatThrownBy(() -> leader.release(alive.peerId(), TestCluster.TIMEOUT))
+            assertThatThrownBy(() -> leader.removeVoter(alive.peerId(), TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)
                     .hasMessage("can't remove member from the raft: this would result in a loss of quorum"
                             + " (1 of the 2 other managers answers)");
-            assertThatThrownBy(() -> alive.release(dead.peerId(), TestCluster.TIMEOUT))
+            assertThatThrownBy(() -> alive.removeVoter(dead.peerId(), TestCluster.TIMEOUT))
                     .isInstanceOf(NotLeaderException.class);
             assertThat(leader.voters()).hasSize(3);
 
-            leader.release(dead.peerId(), TestCluster.TIMEOUT);
-            leader.release(dead.peerId(), TestCluster.TIMEOUT);
+            leader.removeVoter(dead.peerId(), TestCluster.TIMEOUT);
+            leader.removeVoter(dead.peerId(), TestCluster.TIMEOUT);
             cluster.forget(dead);
             assertThat(leader.voters()).extracting(Voter::peerId)
                     .containsExactlyInAnyOrder(leader.peerId(), alive.peerId());
             assertThat(cluster.commit("a", "alpha")).isInstanceOf(CommitOutcome.Applied.class);
 
-            leader.release(alive.peerId(), TestCluster.TIMEOUT);
-            assertThat(alive.died().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).kind())
+            leader.removeVoter(alive.peerId(), TestCluster.TIMEOUT);
+            assertThat(alive.fatalError().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS).kind())
                     .isEqualTo(FatalReason.Kind.REMOVED);
             RaftSettings settings = cluster.settingsOf(alive);
             cluster.stop(alive);
             cluster.forget(alive);
-            assertThat(alive.identity().retire(settings)).isDirectoryContaining("glob:**raft-identity");
+            assertThat(alive.identity().archive(settings)).isDirectoryContaining("glob:**raft-identity");
             assertThat(RaftIdentity.load(settings)).as("the directory belongs to no cluster").isEmpty();
             assertThat(cluster.commit("b", "beta")).isInstanceOf(CommitOutcome.Applied.class);
-            assertThat(leader.removalObstacle(leader.peerId()))
+            assertThat(leader.checkRemoval(leader.peerId()))
                     .contains("attempting to demote the last manager of the swarm");
         }
     }

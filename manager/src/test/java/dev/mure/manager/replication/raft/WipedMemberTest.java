@@ -77,7 +77,7 @@ class WipedMemberTest {
     @Test
     void aMemberThatDiedWhileItWasMadeIsMadeAnew() throws Exception {
         RaftSettings settings = TestCluster.settings(dir, TestCluster.freePort());
-        RaftIdentity.begin(settings);
+        RaftIdentity.beginCreation(settings);
         Files.createDirectories(settings.raftDir().resolve("half").resolve("current"));
         assertThat(RaftIdentity.load(settings)).isEmpty();
         try (RaftMember member = RaftBootstrap.initialise(settings, "c", "n", TestCluster.inClear())) {

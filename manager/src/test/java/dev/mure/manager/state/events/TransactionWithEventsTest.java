@@ -131,7 +131,7 @@ class TransactionWithEventsTest {
         assertThat(events(Mutation.newBuilder().setSetNodeState(SetNodeState.newBuilder().setNodeId("n1")
                 .setState(NodeState.NODE_STATE_DOWN)).build()))
                 .containsExactly("node update n1 (name=host, state.new=down, state.old=ready)");
-        assertThat(events(role(FeatureLevel.OWN)))
+        assertThat(events(role(FeatureLevel.CURRENT)))
                 .containsExactly("node update n1 (name=host, role.new=manager, role.old=worker)");
         assertThat(events(Mutation.newBuilder().setRemoveNode("n1").build()))
                 .containsExactly("node remove n1 (name=host)");
@@ -165,12 +165,12 @@ class TransactionWithEventsTest {
     @Test
     void nobodyKeepsAnyWhileAManagerIsOlder() {
         Mutation node = Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("host")).build();
-        assertThat(events(node, role(FeatureLevel.OWN))).hasSize(1);
+        assertThat(events(node, role(FeatureLevel.CURRENT))).hasSize(1);
         assertThat(events(role(6))).isEmpty();
         assertThat(state.eventsAfter(0)).isEmpty();
         assertThat(events(service(1, 1, false))).isEmpty();
         assertThat(state.managersWithoutEvents()).extracting(Node::getName).containsExactly("host");
-        assertThat(events(role(FeatureLevel.OWN))).isEmpty();
+        assertThat(events(role(FeatureLevel.CURRENT))).isEmpty();
         assertThat(events(service(2, 1, false))).hasSize(1);
     }
 

@@ -29,7 +29,7 @@ class LimitsTest {
             }
         }
         for (RecordComponent component : HttpTimeouts.class.getRecordComponents()) {
-            here.put("http-" + component.getName(), text(component.getAccessor().invoke(HttpTimeouts.USUAL)));
+            here.put("http-" + component.getName(), text(component.getAccessor().invoke(HttpTimeouts.DEFAULT)));
         }
         assertThat(document()).containsExactlyEntriesOf(here);
     }

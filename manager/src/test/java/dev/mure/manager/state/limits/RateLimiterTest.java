@@ -14,7 +14,7 @@ class RateLimiterTest {
     private int allowed(String caller, int tries) {
         int allowed = 0;
         for (int i = 0; i < tries; i++) {
-            allowed += rate.allows(caller) ? 1 : 0;
+            allowed += rate.tryAcquire(caller) ? 1 : 0;
         }
         return allowed;
     }

@@ -68,7 +68,7 @@ class ExpandedSpecTest {
         Scenario web = Scenario.nodes(1).createGlobal("web:1").settle();
         Task task = web.newest(1);
 
-        assertThat(ExpandedSpec.value(web.state(), task, "{{.Task.Name}}")).isEqualTo("web.n1." + task.getId());
+        assertThat(ExpandedSpec.expand(web.state(), task, "{{.Task.Name}}")).isEqualTo("web.n1." + task.getId());
     }
 
     @ParameterizedTest
@@ -77,7 +77,7 @@ class ExpandedSpecTest {
         Scenario web = Scenario.nodes(1).machineCalled("n1", "raspberry").create("web:1", 1).settleFor(60_000);
         web.commit(Mutation.newBuilder().setPutRevision(
                 web.state().currentRevision(web.service()).orElseThrow().toBuilder().setHostnameIsNodeName(byName)));
-        assertThat(ExpandedSpec.value(web.state(), web.newest(1), "data-{{.Node.Hostname}}"))
+        assertThat(ExpandedSpec.expand(web.state(), web.newest(1), "data-{{.Node.Hostname}}"))
                 .isEqualTo("data-" + expected);
     }
 
@@ -107,7 +107,7 @@ class ExpandedSpecTest {
         SpecValidation.check(spec);
         ExampleTask example = ExampleTask.of(spec);
         assertThat(example.spec()).isEqualTo(spec.getTask());
-        assertThat(example.leftAsWritten()).singleElement().asString()
+        assertThat(example.unrendered()).singleElement().asString()
                 .startsWith('"' + value + "\" stays as it is written: " + reason);
     }
 
@@ -122,6 +122,6 @@ class ExpandedSpecTest {
     @ParameterizedTest
     @CsvSource({"A={{.Service.Labels.team}}", "A={{.Names}}", "A={{", "A={{frob}}"})
     void otherBracesAreText(String variable) {
-        assertThat(ExampleTask.of(web(variable, "").build()).leftAsWritten()).isEmpty();
+        assertThat(ExampleTask.of(web(variable, "").build()).unrendered()).isEmpty();
     }
 }

@@ -74,7 +74,7 @@ class SpecDifferenceTest {
     @ParameterizedTest
     @MethodSource("changes")
     void saysWhatWasAndWhatWillBe(ServiceSpec after, String line) {
-        assertThat(SpecDifference.of(before(), after)).map(SpecDifference::line).containsExactly(line);
+        assertThat(SpecDifference.of(before(), after)).map(SpecDifference::format).containsExactly(line);
     }
 
     @Test
@@ -88,7 +88,7 @@ class SpecDifferenceTest {
         some.getTaskBuilder().getContainerBuilder().addEnv("A=1");
         ServiceSpec.Builder other = before().toBuilder();
         other.getTaskBuilder().getContainerBuilder().clearEnv().addEnv("A=1").addEnv("MODE=slow");
-        assertThat(SpecDifference.of(some.build(), other.build())).map(SpecDifference::line)
+        assertThat(SpecDifference.of(some.build(), other.build())).map(SpecDifference::format)
                 .containsExactly("task.container.env: MODE=slow A=1 -> A=1 MODE=slow");
     }
 

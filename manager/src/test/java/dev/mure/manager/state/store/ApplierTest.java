@@ -210,7 +210,7 @@ class ApplierTest {
         run(ONE_RUNNING_TASK);
         StateDelta delta = Applier.applyAhead(state, at(2_000, forget("t1"))).delta();
 
-        assertThat(delta.forgotten()).containsExactly(Map.entry("t1", "n1"));
+        assertThat(delta.removedTasks()).containsExactly(Map.entry("t1", "n1"));
         assertThat(delta.services()).containsExactly("web");
         assertThat(delta.tasks()).isEmpty();
         assertThat(delta.nodes()).isEmpty();
@@ -242,7 +242,7 @@ class ApplierTest {
 
     @Test
     void aNewerEntryIsRefusedBeforeAnythingIsApplied() {
-        Batch newer = Batch.newBuilder().setFeatureLevel(FeatureLevel.OWN + 1).build();
+        Batch newer = Batch.newBuilder().setFeatureLevel(FeatureLevel.CURRENT + 1).build();
         Batch unknown = Batch.newBuilder()
                 .addTransactions(at(1, node("n1"), Mutation.getDefaultInstance()))
                 .build();
@@ -278,20 +278,20 @@ class ApplierTest {
     @Test
     void removedNodesAreRememberedAsLongAsTheirCertificatesMayBeGood() {
         run(at(1, Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build()));
-        assertThat(Mutations.REMOVAL_KEPT_MILLIS).isGreaterThan(CertificateAuthority.NODE_LIFETIME.toMillis());
-        long expired = 2 + Mutations.REMOVAL_KEPT_MILLIS;
-        for (int i = 0; i <= Mutations.REMOVED_NODES_KEPT; i++) {
+        assertThat(Mutations.REMOVED_NODE_RETENTION_MILLIS).isGreaterThan(CertificateAuthority.NODE_LIFETIME.toMillis());
+        long expired = 2 + Mutations.REMOVED_NODE_RETENTION_MILLIS;
+        for (int i = 0; i <= Mutations.MIN_REMOVED_NODES; i++) {
             removeNode("n" + i, 2);
         }
         removeNode("m0", expired);
         assertThat(state.nodes()).isEmpty();
-        assertThat(state.nodeRemoved("n0")).isTrue();
+        assertThat(state.isNodeRemoved("n0")).isTrue();
 
         removeNode("m1", expired + 1);
-        assertThat(state.nodeRemoved("n0")).isFalse();
-        assertThat(state.nodeRemoved("n3")).isTrue();
-        assertThat(state.nodeRemoved("m1")).isTrue();
-        assertThat(state.cluster().orElseThrow().getRemovedNodesList()).hasSize(Mutations.REMOVED_NODES_KEPT);
+        assertThat(state.isNodeRemoved("n0")).isFalse();
+        assertThat(state.isNodeRemoved("n3")).isTrue();
+        assertThat(state.isNodeRemoved("m1")).isTrue();
+        assertThat(state.cluster().orElseThrow().getRemovedNodesList()).hasSize(Mutations.MIN_REMOVED_NODES);
     }
 
     private void removeNode(String id, long clockMillis) {

@@ -90,7 +90,7 @@ class RandomHistoryTest {
         assertThat(state.hasUnassignedTasks()).isEqualTo(!state.unassignedTasks().isEmpty());
         assertThat(state.unassignedTasks())
                 .containsExactlyElementsOf(state.tasks().stream()
-                        .filter(task -> task.getNodeId().isEmpty() && TaskStates.wanted(task))
+                        .filter(task -> task.getNodeId().isEmpty() && TaskStates.isDesired(task))
                         .toList());
     }
 
@@ -99,10 +99,10 @@ class RandomHistoryTest {
         NodeLoad load = state.loadOn(node);
         List<Task> there = state.tasksOnNode(node)
                 .stream()
-                .filter(task -> TaskStates.occupies(task) && !task.getServiceId().isEmpty())
+                .filter(task -> TaskStates.occupiesNode(task) && !task.getServiceId().isEmpty())
                 .toList();
         List<ResourceDemand> demands = there.stream().map(state::demandOf).toList();
-        assertThat(load.live()).isEqualTo((int) there.stream().filter(TaskStates::wanted).count());
+        assertThat(load.live()).isEqualTo((int) there.stream().filter(TaskStates::isDesired).count());
         assertThat(load.nanoCpus()).isEqualTo(demands.stream().mapToLong(ResourceDemand::nanoCpus).sum());
         assertThat(load.memoryBytes()).isEqualTo(demands.stream().mapToLong(ResourceDemand::memoryBytes).sum());
         assertThat(load.ports().stream().collect(Collectors.toMap(port -> port, load::holders)))
@@ -119,7 +119,7 @@ class RandomHistoryTest {
                 .toList());
         for (String service : List.of("a", "b")) {
             int count = (int) there.stream()
-                    .filter(task -> TaskStates.wanted(task) && task.getServiceId().equals(service))
+                    .filter(task -> TaskStates.isDesired(task) && task.getServiceId().equals(service))
                     .count();
             assertThat(state.liveTasksByNode(service).get(node)).isEqualTo(count == 0 ? null : Integer.valueOf(count));
         }

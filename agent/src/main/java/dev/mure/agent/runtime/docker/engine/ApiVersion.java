@@ -9,24 +9,24 @@ import java.util.regex.Pattern;
 public record ApiVersion(int major, int minor) {
 
     /** The newest version that this agent supports. */
-    public static final ApiVersion OURS = new ApiVersion(1, 50);
+    public static final ApiVersion MAX_SUPPORTED = new ApiVersion(1, 50);
 
-    private static final Pattern TEXT = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
+    private static final Pattern PATTERN = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})");
     private static final Comparator<ApiVersion> ORDER =
             Comparator.comparingInt(ApiVersion::major).thenComparingInt(ApiVersion::minor);
 
     /** Returns the newest version that both sides support; empty if the engine reports no valid version. */
-    public static Optional<ApiVersion> common(String engines) {
-        Matcher text = TEXT.matcher(engines.strip());
-        return text.matches()
-                ? Optional.of(new ApiVersion(Integer.parseInt(text.group(1)), Integer.parseInt(text.group(2))))
-                        .map(theirs -> ORDER.compare(theirs, OURS) < 0 ? theirs : OURS)
+    public static Optional<ApiVersion> negotiate(String engineVersion) {
+        Matcher matcher = PATTERN.matcher(engineVersion.strip());
+        return matcher.matches()
+                ? Optional.of(new ApiVersion(Integer.parseInt(matcher.group(1)), Integer.parseInt(matcher.group(2))))
+                        .map(reported -> ORDER.compare(reported, MAX_SUPPORTED) < 0 ? reported : MAX_SUPPORTED)
                 : Optional.empty();
     }
 
     /** True if this version is the given one or newer. */
-    public boolean has(ApiVersion since) {
-        return ORDER.compare(this, since) >= 0;
+    public boolean isAtLeast(ApiVersion minimum) {
+        return ORDER.compare(this, minimum) >= 0;
     }
 
     @Override

@@ -9,7 +9,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.UsageSample.Reading;
 import dev.mure.agent.runtime.ContainerRuntimeException;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.node.Deadline;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -39,44 +39,44 @@ public final class ContainerStats {
      * Engines before 25 sample all requested containers together once a second, so sequential requests would take a
      * second each.
      */
-    private static final int AT_ONCE = 256;
+    private static final int MAX_CONCURRENT_REQUESTS = 256;
     private static final int NOT_FOUND = 404;
 
     private ContainerStats() {}
 
     /** Returns the readings that the engine delivered within the timeout. */
-    public static UsageSample read(EngineConnection engine, List<ContainerRef> containers, Duration limit)
+    public static UsageSample read(EngineConnection engine, List<ContainerRef> containers, Duration timeout)
             throws InterruptedException {
-        Deadline end = Deadline.in(limit);
-        Semaphore turns = new Semaphore(AT_ONCE);
-        Map<ContainerRef, Future<Optional<Reading>>> asked = new LinkedHashMap<>();
-        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        Deadline deadline = Deadline.after(timeout);
+        Semaphore permits = new Semaphore(MAX_CONCURRENT_REQUESTS);
+        Map<ContainerRef, Future<Optional<Reading>>> futures = new LinkedHashMap<>();
+        ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
         try {
             for (ContainerRef container : containers) {
-                asked.put(container, threads.submit(() -> {
-                    turns.acquire();
+                futures.put(container, executor.submit(() -> {
+                    permits.acquire();
                     try {
                         return read(engine, container);
                     } finally {
-                        turns.release();
+                        permits.release();
                     }
                 }));
             }
-            Map<ContainerRef, Reading> found = new HashMap<>();
-            String trouble = "";
-            for (var each : asked.entrySet()) {
+            Map<ContainerRef, Reading> readings = new HashMap<>();
+            String error = "";
+            for (var entry : futures.entrySet()) {
                 try {
-                    each.getValue().get(end.left().toNanos(), TimeUnit.NANOSECONDS)
-                            .ifPresent(reading -> found.put(each.getKey(), reading));
+                    entry.getValue().get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS)
+                            .ifPresent(reading -> readings.put(entry.getKey(), reading));
                 } catch (TimeoutException e) {
-                    trouble = "its container engine did not answer in time";
+                    error = "its container engine did not answer in time";
                 } catch (ExecutionException e) {
-                    trouble = Objects.toString(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+                    error = Objects.toString(Objects.requireNonNullElse(e.getCause(), e).getMessage());
                 }
             }
-            return new UsageSample(found, trouble);
+            return new UsageSample(readings, error);
         } finally {
-            threads.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
@@ -87,7 +87,7 @@ public final class ContainerStats {
             return parse(engine.stream("stats", Method.GET,
                     "/containers/" + container.id() + "/stats?stream=false&one-shot=true",
                     response -> new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8)));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
             }
@@ -102,20 +102,20 @@ public final class ContainerStats {
         }
         try {
             JsonElement stats = JsonParser.parseString(json);
-            Instant read = field(stats, "read").map(JsonElement::getAsString).map(Instant::parse).orElse(Instant.EPOCH);
-            if (!read.isAfter(Instant.EPOCH)) {
+            Instant readAt = field(stats, "read").map(JsonElement::getAsString).map(Instant::parse).orElse(Instant.EPOCH);
+            if (!readAt.isAfter(Instant.EPOCH)) {
                 return Optional.empty();
             }
-            long charged = number(stats, "memory_stats", "usage").orElseThrow(() -> new ContainerRuntimeException(
+            long usage = number(stats, "memory_stats", "usage").orElseThrow(() -> new ContainerRuntimeException(
                     ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "its container engine has no control group for memory: see the warnings of 'docker info'"));
             // cgroup v1 has both fields, and the second excludes child cgroups.
-            long atHand = number(stats, "memory_stats", "stats", "total_inactive_file")
+            long inactiveFile = number(stats, "memory_stats", "stats", "total_inactive_file")
                     .or(() -> number(stats, "memory_stats", "stats", "inactive_file"))
                     .orElse(0L);
-            return Optional.of(new Reading(atHand < charged ? charged - atHand : charged,
+            return Optional.of(new Reading(inactiveFile < usage ? usage - inactiveFile : usage,
                     Duration.ofNanos(number(stats, "cpu_stats", "cpu_usage", "total_usage").orElse(0L)),
-                    Duration.between(Instant.EPOCH, read)));
+                    Duration.between(Instant.EPOCH, readAt)));
         } catch (JsonParseException | DateTimeParseException | NumberFormatException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "the figures of its container engine can't be read", e);
@@ -127,13 +127,13 @@ public final class ContainerStats {
     }
 
     private static Optional<JsonElement> field(JsonElement stats, String... path) {
-        JsonElement here = stats;
+        JsonElement current = stats;
         for (String name : path) {
-            if (!(here instanceof JsonObject object) || !object.has(name)) {
+            if (!(current instanceof JsonObject object) || !object.has(name)) {
                 return Optional.empty();
             }
-            here = object.get(name);
+            current = object.get(name);
         }
-        return Optional.of(here).filter(JsonElement::isJsonPrimitive);
+        return Optional.of(current).filter(JsonElement::isJsonPrimitive);
     }
 }

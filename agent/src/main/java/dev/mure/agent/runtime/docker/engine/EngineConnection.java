@@ -34,41 +34,41 @@ public final class EngineConnection implements AutoCloseable {
 
     /** One connection per running container, to wait for its exit, plus some for all other calls. */
     private static final int MAX_CONNECTIONS = 4_096;
-    private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
-    private static final Duration PING_LIMIT = Duration.ofSeconds(20);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration PING_TIMEOUT = Duration.ofSeconds(20);
 
     private final String address;
     private final DockerClientConfig config;
     private final DockerHttpClient http;
-    private final AtomicInteger losses = new AtomicInteger();
+    private final AtomicInteger unreachableCount = new AtomicInteger();
     /**
      * Empty until the API version is negotiated. Reset when the engine is unreachable, because it may come back as a
      * different version.
      */
-    private volatile Optional<Dialect> dialect = Optional.empty();
+    private volatile Optional<VersionedClient> versionedClient = Optional.empty();
 
     /**
      * A client bound to the negotiated API version.
      *
      * @param version empty if the engine reports no version
      */
-    private record Dialect(Optional<ApiVersion> version, DockerClient client) {
+    private record VersionedClient(Optional<ApiVersion> version, DockerClient client) {
 
         /** Returns the version prefix of request paths. */
-        String prefix() {
-            return version.map(spoken -> "/v" + spoken).orElse("");
+        String pathPrefix() {
+            return version.map(apiVersion -> "/v" + apiVersion).orElse("");
         }
     }
 
     /** An error response from the engine, with its HTTP status and message. */
-    public static final class Refused extends Exception {
+    public static final class EngineApiException extends Exception {
 
         private static final long serialVersionUID = 1L;
 
         private final int status;
         private final String reason;
 
-        Refused(int status, String reason) {
+        EngineApiException(int status, String reason) {
             super(reason);
             this.status = status;
             this.reason = reason;
@@ -96,21 +96,21 @@ public final class EngineConnection implements AutoCloseable {
      */
     public EngineConnection(String address) {
         this.address = address;
-        this.config = builder().build();
-        this.http = open();
+        this.config = configBuilder().build();
+        this.http = newHttpClient();
     }
 
     /** Ignores the user's `config.json`: the library reads it only once, and a malformed file would crash the agent. */
-    private DefaultDockerClientConfig.Builder builder() {
+    private DefaultDockerClientConfig.Builder configBuilder() {
         return DefaultDockerClientConfig.createDefaultConfigBuilder().withDockerHost(address)
                 .withDockerConfig("/dev/null");
     }
 
-    private DockerHttpClient open() {
+    private DockerHttpClient newHttpClient() {
         return new ApacheDockerHttpClient.Builder().dockerHost(config.getDockerHost())
                 .sslConfig(config.getSSLConfig())
                 .maxConnections(MAX_CONNECTIONS)
-                .connectionTimeout(CONNECT_LIMIT)
+                .connectionTimeout(CONNECT_TIMEOUT)
                 .build();
     }
 
@@ -120,16 +120,16 @@ public final class EngineConnection implements AutoCloseable {
      *
      * @throws ContainerRuntimeException UNREACHABLE if the engine does not respond
      */
-    public void requireOpen() throws ContainerRuntimeException, InterruptedException {
-        String what = "ping";
+    public void requireReachable() throws ContainerRuntimeException, InterruptedException {
+        String operation = "ping";
         try {
-            String _ = TimedCall.make(what, PING_LIMIT, () -> {
-                try (DockerHttpClient fresh = open()) {
+            String _ = TimedCall.run(operation, PING_TIMEOUT, () -> {
+                try (DockerHttpClient fresh = newHttpClient()) {
                     return ping(fresh);
                 }
             });
         } catch (RuntimeException e) {
-            throw unreachable(what, e);
+            throw unreachable(operation, e);
         }
     }
 
@@ -143,28 +143,28 @@ public final class EngineConnection implements AutoCloseable {
     }
 
     /** Returns the number of times the engine was unreachable. Engine data cached before the last time may be stale. */
-    public int losses() {
-        return losses.get();
+    public int unreachableCount() {
+        return unreachableCount.get();
     }
 
     /**
      * Returns the negotiated API version. Use it only inside {@link #call}, because it may have to query the engine.
      */
     public Optional<ApiVersion> version() {
-        return dialect().version();
+        return versionedClient().version();
     }
 
-    private Dialect dialect() {
-        Optional<Dialect> known = dialect;
-        if (known.isPresent()) {
-            return known.get();
+    private VersionedClient versionedClient() {
+        Optional<VersionedClient> cached = versionedClient;
+        if (cached.isPresent()) {
+            return cached.get();
         }
-        Optional<ApiVersion> version = ApiVersion.common(ping(http));
-        DockerClientConfig versioned = builder().withApiVersion(version.map(ApiVersion::toString).orElse(""))
+        Optional<ApiVersion> version = ApiVersion.negotiate(ping(http));
+        DockerClientConfig versionedConfig = configBuilder().withApiVersion(version.map(ApiVersion::toString).orElse(""))
                 .build();
-        Dialect found = new Dialect(version, DockerClientImpl.getInstance(versioned, http));
-        dialect = Optional.of(found);
-        return found;
+        VersionedClient negotiated = new VersionedClient(version, DockerClientImpl.getInstance(versionedConfig, http));
+        versionedClient = Optional.of(negotiated);
+        return negotiated;
     }
 
     /**
@@ -174,46 +174,46 @@ public final class EngineConnection implements AutoCloseable {
      * @throws EngineApiException if the engine responds with an error
      * @throws ContainerRuntimeException UNREACHABLE if the engine does not respond
      */
-    public <T> T call(String what, Duration limit, Function<DockerClient, T> call)
-            throws Refused, ContainerRuntimeException, InterruptedException {
+    public <T> T call(String operation, Duration timeout, Function<DockerClient, T> call)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
-            return TimedCall.make(what, limit, () -> call.apply(dialect().client()));
+            return TimedCall.run(operation, timeout, () -> call.apply(versionedClient().client()));
         } catch (DockerException e) {
-            throw refused(e.getHttpStatus(), Objects.requireNonNullElse(e.getMessage(), ""));
+            throw parseError(e.getHttpStatus(), Objects.requireNonNullElse(e.getMessage(), ""));
         } catch (RuntimeException e) {
-            throw unreachable(what, e);
+            throw unreachable(operation, e);
         }
     }
 
     /** Executes a call and discards its result. */
-    public void run(String what, Duration limit, Function<DockerClient, ?> call)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        Object _ = call(what, limit, call.andThen(_ -> Boolean.TRUE));
+    public void run(String operation, Duration timeout, Function<DockerClient, ?> call)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        Object _ = call(operation, timeout, call.andThen(_ -> Boolean.TRUE));
     }
 
     /** Executes a call with a streaming response, which is read on the calling thread without a timeout. */
-    public <T> T stream(String what, DockerHttpClient.Request.Method method, String path, Reader<T> reader)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        return stream(what, method, path, Map.of(), reader);
+    public <T> T stream(String operation, DockerHttpClient.Request.Method method, String path, Reader<T> reader)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return stream(operation, method, path, Map.of(), reader);
     }
 
     /** Executes a streaming call with additional request headers. */
-    public <T> T stream(String what, DockerHttpClient.Request.Method method, String path, Map<String, String> headers,
-            Reader<T> reader) throws Refused, ContainerRuntimeException, InterruptedException {
+    public <T> T stream(String operation, DockerHttpClient.Request.Method method, String path, Map<String, String> headers,
+            Reader<T> reader) throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try (DockerHttpClient.Response response = http.execute(DockerHttpClient.Request.builder().method(method)
-                .path(dialect().prefix() + path).putAllHeaders(headers).build())) {
+                .path(versionedClient().pathPrefix() + path).putAllHeaders(headers).build())) {
             int status = response.getStatusCode();
             if (status >= 300) {
-                throw refused(status, new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8));
+                throw parseError(status, new String(response.getBody().readAllBytes(), StandardCharsets.UTF_8));
             }
             return reader.read(response);
         } catch (IOException | RuntimeException e) {
             if (Thread.interrupted()) {
-                InterruptedException interrupted = new InterruptedException(what);
+                InterruptedException interrupted = new InterruptedException(operation);
                 interrupted.initCause(e);
                 throw interrupted;
             }
-            throw unreachable(what, e);
+            throw unreachable(operation, e);
         }
     }
 
@@ -226,29 +226,29 @@ public final class EngineConnection implements AutoCloseable {
         }
     }
 
-    private ContainerRuntimeException unreachable(String what, Exception e) {
-        losses.incrementAndGet();
-        dialect = Optional.empty();
+    private ContainerRuntimeException unreachable(String operation, Exception e) {
+        unreachableCount.incrementAndGet();
+        versionedClient = Optional.empty();
         Throwable root = e;
         while (root.getCause() != null) {
             root = root.getCause();
         }
         return new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
-                "container engine at " + address + " does not answer (" + what + "): " + root.getMessage(), e);
+                "container engine at " + address + " does not answer (" + operation + "): " + root.getMessage(), e);
     }
 
     /** Parses an error response. The engine's errors are JSON: {@code {"message":"..."}}. */
-    public static Refused refused(int status, String body) {
+    public static EngineApiException parseError(int status, String body) {
         String text = body.strip();
         // docker-java prefixes the body with the status.
         String json = text.startsWith("Status ") && text.contains(": ") ? text.substring(text.indexOf(": ") + 2) : text;
         try {
             if (JsonParser.parseString(json) instanceof JsonObject object && object.has("message")) {
-                return new Refused(status, object.get("message").getAsString().strip());
+                return new EngineApiException(status, object.get("message").getAsString().strip());
             }
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
             log.debug("Not an engine's error: {}", json, e);
         }
-        return new Refused(status, json.isEmpty() ? "HTTP status " + status : json);
+        return new EngineApiException(status, json.isEmpty() ? "HTTP status " + status : json);
     }
 }

@@ -5,7 +5,7 @@ import com.github.dockerjava.api.model.Container;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.images.PulledImages.Pulled;
 import dev.mure.node.registry.ImageName;
 import java.time.Duration;
@@ -16,8 +16,8 @@ import java.util.Optional;
 /** Lists and removes the engine's images that this node's agent pulled. */
 public final class DockerImages implements ImageStore {
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
-    private static final Duration REMOVE_LIMIT = Duration.ofMinutes(2);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration REMOVE_TIMEOUT = Duration.ofMinutes(2);
     private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
 
@@ -33,27 +33,27 @@ public final class DockerImages implements ImageStore {
 
     @Override
     public List<String> pulled() {
-        return pulled.all().stream().map(each -> each.image().reference()).toList();
+        return pulled.all().stream().map(entry -> entry.image().reference()).toList();
     }
 
     @Override
     public boolean remove(String image) throws ContainerRuntimeException, InterruptedException {
-        Optional<Pulled> ours =
-                pulled.all().stream().filter(each -> each.image().reference().equals(image)).findFirst();
-        if (ours.isEmpty()) {
+        Optional<Pulled> pulledImage =
+                pulled.all().stream().filter(entry -> entry.image().reference().equals(image)).findFirst();
+        if (pulledImage.isEmpty()) {
             return false;
         }
         try {
-            Optional<Known> known = known(ours.get());
-            if (known.isPresent()) {
-                if (isInUse(known.get())) {
+            Optional<LocalImage> localImage = findLocal(pulledImage.get());
+            if (localImage.isPresent()) {
+                if (isInUse(localImage.get())) {
                     return false;
                 }
                 // Never force the removal: that would delete the images of stopped containers.
-                engine.run("remove image " + known.get().name(), REMOVE_LIMIT,
-                        docker -> docker.removeImageCmd(known.get().name()).exec());
+                engine.run("remove image " + localImage.get().name(), REMOVE_TIMEOUT,
+                        docker -> docker.removeImageCmd(localImage.get().name()).exec());
             }
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() == CONFLICT) {
                 return false;
             }
@@ -61,7 +61,7 @@ public final class DockerImages implements ImageStore {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, e.reason(), e);
             }
         }
-        pulled.forget(ours.get());
+        pulled.remove(pulledImage.get());
         return true;
     }
 
@@ -70,35 +70,35 @@ public final class DockerImages implements ImageStore {
      *
      * @param name the reference to remove, chosen so that other users' references to the image remain
      */
-    private record Known(String name, String id) {}
+    private record LocalImage(String name, String id) {}
 
-    private Optional<Known> known(Pulled ours) throws Refused, ContainerRuntimeException, InterruptedException {
-        ImageName image = ours.image();
+    private Optional<LocalImage> findLocal(Pulled pulledImage) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        ImageName image = pulledImage.image();
         String byDigest = image.name() + "@" + image.version();
-        Optional<InspectImageResponse> found = inspect(byDigest);
-        if (found.isPresent()) {
+        Optional<InspectImageResponse> inspected = inspect(byDigest);
+        if (inspected.isPresent()) {
             // Remove by tag only if the pull created the tag and the tag still points to this image. Any other tags
             // keep the image in the engine.
             ImageName tagged = image.withoutDigest();
-            boolean byTag = ours.byTag() && digests.present(tagged).equals(Optional.of(image));
-            return Optional.of(new Known(byTag ? tagged.reference() : byDigest, id(found.get())));
+            boolean byTag = pulledImage.byTag() && digests.findLocal(tagged).equals(Optional.of(image));
+            return Optional.of(new LocalImage(byTag ? tagged.reference() : byDigest, id(inspected.get())));
         }
         // In the containerd image store, an image whose tag has moved to another image can be addressed only by its
         // digest.
         return inspect(image.version())
-                .filter(nameless -> Objects.requireNonNullElse(nameless.getRepoTags(), List.of()).isEmpty())
-                .map(nameless -> new Known(image.version(), id(nameless)));
+                .filter(untagged -> Objects.requireNonNullElse(untagged.getRepoTags(), List.of()).isEmpty())
+                .map(untagged -> new LocalImage(image.version(), id(untagged)));
     }
 
     private static String id(InspectImageResponse image) {
         return Objects.requireNonNull(image.getId());
     }
 
-    private Optional<InspectImageResponse> inspect(String name) throws Refused, ContainerRuntimeException, InterruptedException {
+    private Optional<InspectImageResponse> inspect(String name) throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
             return Optional.of(
-                    engine.call("inspect image " + name, ASK_LIMIT, docker -> docker.inspectImageCmd(name).exec()));
-        } catch (Refused e) {
+                    engine.call("inspect image " + name, QUERY_TIMEOUT, docker -> docker.inspectImageCmd(name).exec()));
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
             }
@@ -107,8 +107,8 @@ public final class DockerImages implements ImageStore {
     }
 
     /** Includes stopped containers, because `docker start` needs the image. */
-    private boolean isInUse(Known image) throws Refused, ContainerRuntimeException, InterruptedException {
-        return engine.call("list containers", ASK_LIMIT, docker -> docker.listContainersCmd().withShowAll(true).exec())
+    private boolean isInUse(LocalImage image) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return engine.call("list containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd().withShowAll(true).exec())
                 .stream()
                 .map(Container::getImageId)
                 .anyMatch(image.id()::equals);

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** Reads the foreign architectures that containers can run from the kernel's binfmt_misc handlers. */
 public record Emulators(Path directory) {
 
-    public static final Emulators OF_KERNEL = new Emulators(Path.of("/proc/sys/fs/binfmt_misc"));
+    public static final Emulators SYSTEM = new Emulators(Path.of("/proc/sys/fs/binfmt_misc"));
 
     private static final String ENABLED = "enabled";
     /** Matches an ELF header from its magic number up to and including {@code e_machine}. */
@@ -25,11 +25,11 @@ public record Emulators(Path directory) {
      * disabled.
      */
     public List<String> architectures() {
-        if (!lines(directory.resolve("status")).contains(ENABLED)) {
+        if (!readLines(directory.resolve("status")).contains(ENABLED)) {
             return List.of();
         }
         try (Stream<Path> handlers = Files.list(directory)) {
-            return handlers.flatMap(handler -> architecture(lines(handler)).stream()).distinct().sorted().toList();
+            return handlers.flatMap(handler -> architecture(readLines(handler)).stream()).distinct().sorted().toList();
         } catch (IOException | UncheckedIOException e) {
             return List.of();
         }
@@ -43,24 +43,24 @@ public record Emulators(Path directory) {
         String header = magic.substring(0, Math.min(magic.length(), HEADER_DIGITS));
         return handler.contains(ENABLED) && value(handler, "flags:").contains("F")
                 && value(handler, "offset ").equals("0") && header.matches(ELF_HEADER)
-                        ? ofHeader(HexFormat.of().parseHex(header))
+                        ? parseArchitecture(HexFormat.of().parseHex(header))
                         : Optional.empty();
     }
 
-    private static Optional<String> ofHeader(byte[] header) {
-        boolean wide = header[4] == 2;
+    private static Optional<String> parseArchitecture(byte[] header) {
+        boolean is64Bit = header[4] == 2;
         boolean littleEndian = header[5] == 1;
         int machine = Byte.toUnsignedInt(header[littleEndian ? 19 : 18]) << Byte.SIZE
                 | Byte.toUnsignedInt(header[littleEndian ? 18 : 19]);
         return Optional.ofNullable(switch (machine) {
             case 3 -> "386";
-            case 8 -> (wide ? "mips64" : "mips") + (littleEndian ? "le" : "");
+            case 8 -> (is64Bit ? "mips64" : "mips") + (littleEndian ? "le" : "");
             case 21 -> littleEndian ? "ppc64le" : "ppc64";
-            case 22 -> wide ? "s390x" : null;
+            case 22 -> is64Bit ? "s390x" : null;
             case 40 -> littleEndian ? "arm" : null;
             case 62 -> "amd64";
             case 183 -> littleEndian ? "arm64" : null;
-            case 243 -> wide ? "riscv64" : null;
+            case 243 -> is64Bit ? "riscv64" : null;
             case 258 -> "loong64";
             default -> null;
         });
@@ -75,7 +75,7 @@ public record Emulators(Path directory) {
     }
 
     /** Ignores read errors: the file {@code register} is write-only, and a handler may be removed at any time. */
-    private static List<String> lines(Path file) {
+    private static List<String> readLines(Path file) {
         try {
             return Files.readAllLines(file, StandardCharsets.ISO_8859_1);
         } catch (IOException e) {

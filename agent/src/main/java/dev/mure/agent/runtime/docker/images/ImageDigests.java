@@ -8,7 +8,7 @@ import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImagePlatform;
@@ -22,7 +22,7 @@ import java.util.Optional;
 /** Resolves image names to digests, in the local engine and in the registry. */
 public final class ImageDigests {
 
-    private static final Duration ASK_LIMIT = Duration.ofSeconds(20);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
     private static final int NOT_FOUND = 404;
     /** The driver status that identifies the containerd image store. */
     private static final String CONTAINERD_STORE = "io.containerd.snapshotter.v1";
@@ -30,7 +30,7 @@ public final class ImageDigests {
     /**
      * Engines with an older API version query only the first mirror that responds, and never fall back to the registry.
      */
-    private static final ApiVersion BEYOND_MIRRORS = new ApiVersion(1, 44);
+    private static final ApiVersion MIRROR_FALLBACK_VERSION = new ApiVersion(1, 44);
 
     private final EngineConnection engine;
     private final DigestCache<List<ImagePlatform>> platforms = new DigestCache<>();
@@ -43,8 +43,8 @@ public final class ImageDigests {
      * Returns the engine's local image, with its registry digest if the engine has one; empty if the image is not
      * present.
      */
-    public Optional<ImageName> present(ImageName image) throws Refused, ContainerRuntimeException, InterruptedException {
-        return inspect(image).map(found -> exactly(image, found));
+    public Optional<ImageName> findLocal(ImageName image) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return inspect(image).map(inspected -> withRepoDigest(image, inspected));
     }
 
     /**
@@ -52,34 +52,34 @@ public final class ImageDigests {
      * assigns a digest to every image, including local builds, so there the digest is trusted only if an agent pulled
      * the image.
      */
-    public Optional<ImageName> presentForAll(ImageName image, PulledImages pulled)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        return inspect(image).map(found -> {
-            ImageName exact = exactly(image, found);
-            boolean anyHasDigest = exact.digest().equals(Optional.ofNullable(found.getId()));
-            return anyHasDigest && pulled.all().stream().noneMatch(known -> known.image().equals(exact))
+    public Optional<ImageName> findLocalPortable(ImageName image, PulledImages pulled)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return inspect(image).map(inspected -> {
+            ImageName pinned = withRepoDigest(image, inspected);
+            boolean digestIsImageId = pinned.digest().equals(Optional.ofNullable(inspected.getId()));
+            return digestIsImageId && pulled.all().stream().noneMatch(candidate -> candidate.image().equals(pinned))
                     ? image
-                    : exact;
+                    : pinned;
         });
     }
 
-    private static ImageName exactly(ImageName image, InspectImageResponse found) {
-        return Objects.requireNonNullElse(found.getRepoDigests(), List.<String>of())
+    private static ImageName withRepoDigest(ImageName image, InspectImageResponse inspected) {
+        return Objects.requireNonNullElse(inspected.getRepoDigests(), List.<String>of())
                 .stream()
                 .map(ImageName::parse)
-                .filter(image::isOfRepository)
-                .flatMap(known -> known.digest().stream())
+                .filter(image::hasSameRepository)
+                .flatMap(candidate -> candidate.digest().stream())
                 .findFirst()
                 .map(image::pinnedTo)
                 .orElse(image);
     }
 
     private Optional<InspectImageResponse> inspect(ImageName image)
-            throws Refused, ContainerRuntimeException, InterruptedException {
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
-            return Optional.of(engine.call("inspect image " + image.reference(), ASK_LIMIT,
+            return Optional.of(engine.call("inspect image " + image.reference(), QUERY_TIMEOUT,
                     docker -> docker.inspectImageCmd(image.reference()).exec()));
-        } catch (Refused e) {
+        } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
             }
@@ -94,20 +94,20 @@ public final class ImageDigests {
      * @param timeout for the registry's response
      * @throws ContainerRuntimeException IMAGE if every node would get the same error, otherwise any other kind
      */
-    public Optional<String> lookUp(RegistryAccess access, Duration limit) throws ContainerRuntimeException, InterruptedException {
+    public Optional<String> resolveDigest(RegistryAccess access, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         try {
-            Optional<ImageName> present = present(access.image());
-            if (present.isPresent() && cameFromNoRegistry(present.get(), access, limit)) {
+            Optional<ImageName> localImage = findLocal(access.image());
+            if (localImage.isPresent() && isLocalOnly(localImage.get(), access, timeout)) {
                 return Optional.empty();
             }
-            return Optional.of(ask(access, access.image(), limit));
-        } catch (Refused e) {
-            ContainerRuntimeException failure = access.failure(e.reason());
-            if (asksMirrorsOnly(access)) {
+            return Optional.of(queryRegistry(access, access.image(), timeout));
+        } catch (EngineApiException e) {
+            ContainerRuntimeException failure = access.toException(e.reason());
+            if (queriesMirrorsOnly(access)) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                         "the mirror of a container engine that looks no further says: " + failure.reason(), e);
             }
-            throw access.mayDifferElsewhere(e.reason())
+            throw access.maySucceedElsewhere(e.reason())
                     ? new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, failure.reason(), e)
                     : failure;
         }
@@ -117,12 +117,12 @@ public final class ImageDigests {
      * Returns the platforms that the registry lists for an image with a digest. Engines list none for a single OCI
      * manifest.
      */
-    List<ImagePlatform> platforms(RegistryAccess access, Duration limit) throws ContainerRuntimeException, InterruptedException {
+    List<ImagePlatform> platforms(RegistryAccess access, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         if (platforms.get(access.image()).isEmpty()) {
             try {
-                String _ = ask(access, access.image(), limit);
-            } catch (Refused e) {
-                throw access.failure(e.reason());
+                String _ = queryRegistry(access, access.image(), timeout);
+            } catch (EngineApiException e) {
+                throw access.toException(e.reason());
             }
         }
         return platforms.get(access.image()).orElse(List.of());
@@ -132,13 +132,13 @@ public final class ImageDigests {
      * Returns true if this engine resolves the image only through its mirrors, so that a pull may succeed where the
      * lookup failed.
      */
-    private boolean asksMirrorsOnly(RegistryAccess access) throws ContainerRuntimeException, InterruptedException {
+    private boolean queriesMirrorsOnly(RegistryAccess access) throws ContainerRuntimeException, InterruptedException {
         try {
-            return access.isOfHub()
-                    && engine.call("version", ASK_LIMIT, _ -> engine.version())
-                            .filter(version -> version.has(BEYOND_MIRRORS)).isEmpty()
-                    && engine.call("info", ASK_LIMIT, docker -> hasMirrors(docker.infoCmd().exec()));
-        } catch (Refused e) {
+            return access.isDockerHub()
+                    && engine.call("version", QUERY_TIMEOUT, _ -> engine.version())
+                            .filter(version -> version.isAtLeast(MIRROR_FALLBACK_VERSION)).isEmpty()
+                    && engine.call("info", QUERY_TIMEOUT, docker -> hasMirrors(docker.infoCmd().exec()));
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
@@ -152,57 +152,57 @@ public final class ImageDigests {
      * In the containerd store local builds have digests too, so only a registry query can show whether the image came
      * from there.
      */
-    private boolean cameFromNoRegistry(ImageName present, RegistryAccess access, Duration limit)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        if (present.digest().isEmpty()) {
+    private boolean isLocalOnly(ImageName localImage, RegistryAccess access, Duration timeout)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        if (localImage.digest().isEmpty()) {
             return true;
         }
-        if (!engine.call("info", ASK_LIMIT, docker -> keepsImagesInContainerd(docker.infoCmd().exec()))) {
+        if (!engine.call("info", QUERY_TIMEOUT, docker -> usesContainerdStore(docker.infoCmd().exec()))) {
             return false;
         }
         try {
-            String _ = ask(access, present, limit);
+            String _ = queryRegistry(access, localImage, timeout);
             return false;
-        } catch (Refused e) {
-            if (access.isUnknown(e.reason())) {
+        } catch (EngineApiException e) {
+            if (access.isImageUnknown(e.reason())) {
                 return true;
             }
             throw e;
         }
     }
 
-    private static boolean keepsImagesInContainerd(Info info) {
+    private static boolean usesContainerdStore(Info info) {
         return Objects.requireNonNullElse(info.getDriverStatuses(), List.<List<String>>of()).stream()
                 .anyMatch(pair -> pair.contains(CONTAINERD_STORE));
     }
 
-    private String ask(RegistryAccess access, ImageName image, Duration limit)
-            throws Refused, ContainerRuntimeException, InterruptedException {
-        record Answer(Optional<String> digest, Optional<Refused> refused) {}
-        Answer answer = TimedCall.make("the registry of " + image.reference(), limit, () -> {
+    private String queryRegistry(RegistryAccess access, ImageName image, Duration timeout)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        record Result(Optional<String> digest, Optional<EngineApiException> error) {}
+        Result result = TimedCall.run("the registry of " + image.reference(), timeout, () -> {
             try {
-                return new Answer(Optional.of(engine.stream("look up " + image.reference(), Method.GET,
+                return new Result(Optional.of(engine.stream("look up " + image.reference(), Method.GET,
                         "/distribution/" + image.name() + (image.digest().isPresent() ? "@" : ":") + image.version()
                                 + "/json",
                         access.headers(),
                         response -> digest(image, ImageJson.parse(response.getBody().readAllBytes())))),
                         Optional.empty());
-            } catch (Refused e) {
-                return new Answer(Optional.empty(), Optional.of(e));
+            } catch (EngineApiException e) {
+                return new Result(Optional.empty(), Optional.of(e));
             }
         });
-        if (answer.refused().isPresent()) {
-            throw answer.refused().get();
+        if (result.error().isPresent()) {
+            throw result.error().get();
         }
-        return answer.digest().orElseThrow();
+        return result.digest().orElseThrow();
     }
 
-    private String digest(ImageName image, JsonObject answer) throws IOException {
-        String digest = ImageJson.text(ImageJson.object(answer, "Descriptor"), "digest");
+    private String digest(ImageName image, JsonObject result) throws IOException {
+        String digest = ImageJson.string(ImageJson.object(result, "Descriptor"), "digest");
         if (digest.isEmpty()) {
             throw new IOException("the engine tells no digest");
         }
-        platforms.put(image.pinnedTo(digest), ImageJson.platforms(ImageJson.objects(answer, "Platforms")));
+        platforms.put(image.pinnedTo(digest), ImageJson.platforms(ImageJson.objects(result, "Platforms")));
         return digest;
     }
 }

@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
-import dev.mure.agent.runtime.docker.engine.EngineConnection.Refused;
+import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
 import dev.mure.agent.runtime.docker.images.RegistryEndpoints.Endpoint;
 import dev.mure.node.Deadline;
@@ -40,26 +40,26 @@ public final class ImageInspector {
      *
      * @return empty if the name has no digest and the engine does not have the image
      */
-    public Optional<ImageDetails> describe(RegistryAccess access, Duration limit)
+    public Optional<ImageDetails> describe(RegistryAccess access, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         if (image.digest().isEmpty()) {
-            Optional<ImageDetails> own = local(image.reference(), limit);
+            Optional<ImageDetails> localDetails = inspectLocal(image.reference(), timeout);
             // The registry may have this tag for more platforms than the local copy's.
-            return own.isPresent() && wasPulled(image)
-                    ? own.map(copy -> copy.toBuilder().clearPlatforms().build())
-                    : own;
+            return localDetails.isPresent() && wasPulled(image)
+                    ? localDetails.map(copy -> copy.toBuilder().clearPlatforms().build())
+                    : localDetails;
         }
         Optional<ImageDetails> cached = cache.get(image);
         if (cached.isPresent()) {
             return cached;
         }
-        Deadline end = Deadline.in(limit);
+        Deadline deadline = Deadline.after(timeout);
         // The engine's copy of an index has only one platform, so the list must come from the registry.
-        List<ImagePlatform> platforms = digests.platforms(access, end.left());
-        Optional<ImageDetails> config = local(image.reference(), end.left());
+        List<ImagePlatform> platforms = digests.platforms(access, deadline.remaining());
+        Optional<ImageDetails> config = inspectLocal(image.reference(), deadline.remaining());
         if (config.isEmpty()) {
-            config = remote(access, end.left());
+            config = fetchRemote(access, deadline.remaining());
         }
         ImageDetails.Builder details = config.map(ImageDetails::toBuilder).orElseGet(ImageDetails::newBuilder);
         if (!platforms.isEmpty()) {
@@ -71,44 +71,44 @@ public final class ImageInspector {
 
     private boolean wasPulled(ImageName image) throws ContainerRuntimeException, InterruptedException {
         try {
-            return digests.presentForAll(image, pulled).flatMap(ImageName::digest).isPresent();
-        } catch (Refused e) {
+            return digests.findLocalPortable(image, pulled).flatMap(ImageName::digest).isPresent();
+        } catch (EngineApiException e) {
             throw EngineErrors.infrastructure(e);
         }
     }
 
     /** Describes the image that a container was created from. */
-    public Optional<ImageDetails> ofContainer(String id, Duration limit) throws ContainerRuntimeException, InterruptedException {
-        Optional<JsonObject> container = get("/containers/" + id + "/json", limit);
-        return container.isEmpty() ? Optional.empty() : local(ImageJson.text(container.get(), "Image"), limit);
+    public Optional<ImageDetails> describeImageOf(String id, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+        Optional<JsonObject> container = get("/containers/" + id + "/json", timeout);
+        return container.isEmpty() ? Optional.empty() : inspectLocal(ImageJson.string(container.get(), "Image"), timeout);
     }
 
-    private Optional<ImageDetails> local(String image, Duration limit) throws ContainerRuntimeException, InterruptedException {
-        return get("/images/" + image + "/json", limit).map(ImageJson::details);
+    private Optional<ImageDetails> inspectLocal(String image, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+        return get("/images/" + image + "/json", timeout).map(ImageJson::details);
     }
 
     /** Returns empty if only the engine can reach the registry. The first task then reports the volumes. */
-    private Optional<ImageDetails> remote(RegistryAccess access, Duration limit) throws InterruptedException {
+    private Optional<ImageDetails> fetchRemote(RegistryAccess access, Duration timeout) throws InterruptedException {
         try {
-            return TimedCall.make("the registry of " + access.image().reference(), limit,
-                    () -> fromAnyEndpoint(access, limit));
+            return TimedCall.run("the registry of " + access.image().reference(), timeout,
+                    () -> fetchFromAnyEndpoint(access, timeout));
         } catch (ContainerRuntimeException e) {
             log.info("Cannot read the configuration of image {}: {}", access.image().reference(), e.reason());
             return Optional.empty();
         }
     }
 
-    private Optional<ImageDetails> fromAnyEndpoint(RegistryAccess access, Duration limit)
+    private Optional<ImageDetails> fetchFromAnyEndpoint(RegistryAccess access, Duration timeout)
             throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
-        Optional<JsonObject> info = get("/info", limit);
+        Optional<JsonObject> info = get("/info", timeout);
         String reason = "the engine reaches the registry through a proxy";
         try {
             for (Endpoint endpoint : RegistryEndpoints.of(image.registry(), info.orElseGet(JsonObject::new))) {
                 try {
                     return Optional.of(new RegistryClient(endpoint.url(), image,
-                            access.login().filter(_ -> endpoint.getsLogin()),
-                            RegistryTrust.OF_MACHINE.sockets(endpoint.url().getAuthority()), limit).details());
+                            access.login().filter(_ -> endpoint.sendLogin()),
+                            RegistryTrust.SYSTEM.socketFactory(endpoint.url().getAuthority()), timeout).fetchDetails());
                 } catch (IOException e) {
                     reason = e.toString();
                 }
@@ -119,12 +119,12 @@ public final class ImageInspector {
         throw new ContainerRuntimeException(ContainerRuntimeException.Kind.REGISTRY, reason);
     }
 
-    private Optional<JsonObject> get(String path, Duration limit) throws ContainerRuntimeException, InterruptedException {
-        return TimedCall.make("GET " + path, limit, () -> {
+    private Optional<JsonObject> get(String path, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+        return TimedCall.run("GET " + path, timeout, () -> {
             try {
                 return Optional.of(engine.stream("GET " + path, Method.GET, path,
                         response -> ImageJson.parse(response.getBody().readAllBytes())));
-            } catch (Refused e) {
+            } catch (EngineApiException e) {
                 return Optional.empty();
             }
         });

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 public final class ImageJson {
 
     private static final int MAX_ENTRIES = 32;
-    private static final int MAX_PATH = 256;
-    private static final String NAME = "[a-z0-9_-]{1,32}";
+    private static final int MAX_PATH_LENGTH = 256;
+    private static final String NAME_PATTERN = "[a-z0-9_-]{1,32}";
 
     private ImageJson() {}
 
@@ -50,7 +50,7 @@ public final class ImageJson {
     /** Sorts and bounds the paths of VOLUME instructions. */
     public static List<String> volumes(Collection<String> paths) {
         return paths.stream()
-                .filter(path -> path.length() <= MAX_PATH && path.chars().noneMatch(Character::isISOControl))
+                .filter(path -> path.length() <= MAX_PATH_LENGTH && path.chars().noneMatch(Character::isISOControl))
                 .sorted()
                 .limit(MAX_ENTRIES)
                 .toList();
@@ -59,10 +59,10 @@ public final class ImageJson {
     /** Parses the platforms of index entries, skipping attestation entries. */
     static List<ImagePlatform> platforms(Stream<JsonObject> entries) {
         return entries
-                .filter(entry -> text(entry, "architecture").matches(NAME) && text(entry, "os").matches(NAME))
+                .filter(entry -> string(entry, "architecture").matches(NAME_PATTERN) && string(entry, "os").matches(NAME_PATTERN))
                 .map(entry -> ImagePlatform.newBuilder()
-                        .setArchitecture(text(entry, "architecture"))
-                        .setOs(text(entry, "os"))
+                        .setArchitecture(string(entry, "architecture"))
+                        .setOs(string(entry, "os"))
                         .build())
                 .filter(platform -> !platform.getArchitecture().equals("unknown"))
                 .distinct()
@@ -70,7 +70,7 @@ public final class ImageJson {
                 .toList();
     }
 
-    static String text(JsonObject json, String key) {
+    static String string(JsonObject json, String key) {
         return member(json, key).filter(JsonPrimitive.class::isInstance).map(JsonElement::getAsString).orElse("");
     }
 
@@ -83,7 +83,7 @@ public final class ImageJson {
         return elements(json, key).filter(JsonObject.class::isInstance).map(JsonObject.class::cast);
     }
 
-    static List<String> texts(JsonObject json, String key) {
+    static List<String> strings(JsonObject json, String key) {
         return elements(json, key).filter(JsonPrimitive.class::isInstance).map(JsonElement::getAsString).toList();
     }
 

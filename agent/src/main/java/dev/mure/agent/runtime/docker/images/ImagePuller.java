@@ -30,27 +30,27 @@ public final class ImagePuller {
 
     private static final Logger log = LoggerFactory.getLogger(ImagePuller.class);
 
-    private static final int MAX_PULLS = 3;
-    private static final Pattern OTHER_PLATFORMS = Pattern.compile("no matching manifest|no match for platform");
+    private static final int MAX_CONCURRENT_PULLS = 3;
+    private static final Pattern PLATFORM_MISMATCH = Pattern.compile("no matching manifest|no match for platform");
     /** Time after which a silent registry is reported. Engines take half a minute to give up on it. */
-    private static final Duration SILENCE = Duration.ofSeconds(3);
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final Duration SILENCE_THRESHOLD = Duration.ofSeconds(3);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     /** Maximum time until the first progress message. */
-    private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
+    private static final Duration FIRST_RESPONSE_TIMEOUT = Duration.ofMinutes(1);
 
     private final EngineConnection engine;
-    private final Duration progressLimit;
+    private final Duration progressTimeout;
     private final Emulators emulators;
-    private final Semaphore slots = new Semaphore(MAX_PULLS, true);
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT_PULLS, true);
 
-    public ImagePuller(EngineConnection engine, Duration progressLimit) {
-        this(engine, progressLimit, Emulators.OF_KERNEL);
+    public ImagePuller(EngineConnection engine, Duration progressTimeout) {
+        this(engine, progressTimeout, Emulators.SYSTEM);
     }
 
-    public ImagePuller(EngineConnection engine, Duration progressLimit, Emulators emulators) {
+    public ImagePuller(EngineConnection engine, Duration progressTimeout, Emulators emulators) {
         this.emulators = emulators;
         this.engine = engine;
-        this.progressLimit = progressLimit;
+        this.progressTimeout = progressTimeout;
     }
 
     /**
@@ -62,38 +62,38 @@ public final class ImagePuller {
      *     REGISTRY if the registry is busy or unreachable, UNREACHABLE if the engine does not respond, INFRASTRUCTURE
      *     for any other failure
      */
-    public void pull(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException {
+    public void pull(RegistryAccess access, Consumer<String> onWait) throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
-        slots.acquire();
+        permits.acquire();
         try {
             log.info("Pulling {}", image.reference());
-            Optional<String> error = pullWhileItProgresses(access, "", silence);
-            if (isForOtherPlatforms(error)) {
-                error = pullEmulated(access, error, silence);
+            Optional<String> error = pullWithProgressTimeout(access, "", onWait);
+            if (isPlatformMismatch(error)) {
+                error = pullEmulated(access, error, onWait);
             }
             if (error.isPresent()) {
-                throw access.failure(error.get());
+                throw access.toException(error.get());
             }
             log.info("Pulled {}", image.reference());
         } finally {
-            slots.release();
+            permits.release();
         }
     }
 
-    private static boolean isForOtherPlatforms(Optional<String> error) {
-        return error.filter(text -> OTHER_PLATFORMS.matcher(text).find()).isPresent();
+    private static boolean isPlatformMismatch(Optional<String> error) {
+        return error.filter(text -> PLATFORM_MISMATCH.matcher(text).find()).isPresent();
     }
 
     /**
      * Retries with each emulated platform: the engine pulls a foreign image from an index only if the platform is
      * specified.
      */
-    private Optional<String> pullEmulated(RegistryAccess access, Optional<String> nativeError, Consumer<String> silence)
+    private Optional<String> pullEmulated(RegistryAccess access, Optional<String> nativeError, Consumer<String> onWait)
             throws ContainerRuntimeException, InterruptedException {
         // In reverse order, 64-bit architectures come before their 32-bit predecessors.
         for (String architecture : emulators.architectures().reversed()) {
-            Optional<String> error = pullWhileItProgresses(access, "linux/" + architecture, silence);
-            if (!isForOtherPlatforms(error)) {
+            Optional<String> error = pullWithProgressTimeout(access, "linux/" + architecture, onWait);
+            if (!isPlatformMismatch(error)) {
                 return error;
             }
         }
@@ -105,32 +105,32 @@ public final class ImagePuller {
      *
      * @param platform empty for the engine's native platform
      */
-    private Optional<String> pullWhileItProgresses(RegistryAccess access, String platform, Consumer<String> silence)
+    private Optional<String> pullWithProgressTimeout(RegistryAccess access, String platform, Consumer<String> onWait)
             throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
-        long began = System.nanoTime();
-        boolean heard = false;
-        boolean silent = false;
-        AtomicLong lastProgress = new AtomicLong(began);
-        FutureTask<Optional<String>> pull = new FutureTask<>(() -> request(access, platform, lastProgress));
+        long startNanos = System.nanoTime();
+        boolean responded = false;
+        boolean silenceReported = false;
+        AtomicLong lastProgress = new AtomicLong(startNanos);
+        FutureTask<Optional<String>> pull = new FutureTask<>(() -> requestPull(access, platform, lastProgress));
         Thread thread = Thread.ofVirtual().name("pull-" + image.reference()).start(pull);
         try {
             while (true) {
-                if (!heard && lastProgress.get() != began) {
-                    heard = true;
-                    silence.accept("");
-                } else if (!heard && !silent && System.nanoTime() - began >= SILENCE.toNanos()) {
-                    silent = true;
-                    silence.accept(access.silence());
+                if (!responded && lastProgress.get() != startNanos) {
+                    responded = true;
+                    onWait.accept("");
+                } else if (!responded && !silenceReported && System.nanoTime() - startNanos >= SILENCE_THRESHOLD.toNanos()) {
+                    silenceReported = true;
+                    onWait.accept(access.noResponseMessage());
                 }
-                Duration limit = heard || progressLimit.compareTo(ANSWER_LIMIT) < 0 ? progressLimit : ANSWER_LIMIT;
-                long left = limit.toNanos() - (System.nanoTime() - lastProgress.get());
-                if (left <= 0) {
-                    return Optional.of("no progress for " + limit.toSeconds() + " s");
+                Duration timeout = responded || progressTimeout.compareTo(FIRST_RESPONSE_TIMEOUT) < 0 ? progressTimeout : FIRST_RESPONSE_TIMEOUT;
+                long remainingNanos = timeout.toNanos() - (System.nanoTime() - lastProgress.get());
+                if (remainingNanos <= 0) {
+                    return Optional.of("no progress for " + timeout.toSeconds() + " s");
                 }
-                long look = heard ? left : Math.min(left, LOOK.toNanos());
+                long waitNanos = responded ? remainingNanos : Math.min(remainingNanos, POLL_INTERVAL.toNanos());
                 try {
-                    return pull.get(look, TimeUnit.NANOSECONDS);
+                    return pull.get(waitNanos, TimeUnit.NANOSECONDS);
                 } catch (TimeoutException e) {
                     log.debug("Looking how far the pull of {} is", image.reference());
                 }
@@ -146,7 +146,7 @@ public final class ImagePuller {
     }
 
     /** Requests the pull and returns the error that the engine reported, if any. */
-    private Optional<String> request(RegistryAccess access, String platform, AtomicLong lastProgress)
+    private Optional<String> requestPull(RegistryAccess access, String platform, AtomicLong lastProgress)
             throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.stream("pull " + access.image().reference(), DockerHttpClient.Request.Method.POST,
@@ -155,7 +155,7 @@ public final class ImagePuller {
                             return lastError(reader, lastProgress);
                         }
                     });
-        } catch (EngineConnection.Refused e) {
+        } catch (EngineConnection.EngineApiException e) {
             return Optional.of(e.reason());
         }
     }
@@ -172,11 +172,11 @@ public final class ImagePuller {
         try {
             while (messages.hasNext()) {
                 if (messages.next() instanceof JsonObject message) {
-                    if (progress.advances(message)) {
+                    if (progress.update(message)) {
                         lastProgress.set(System.nanoTime());
                     }
-                    Optional<String> told = PullProgress.error(message);
-                    error = told.isPresent() ? told : error;
+                    Optional<String> reported = PullProgress.error(message);
+                    error = reported.isPresent() ? reported : error;
                 }
             }
         } catch (JsonParseException e) {

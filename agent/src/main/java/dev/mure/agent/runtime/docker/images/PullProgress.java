@@ -16,18 +16,18 @@ final class PullProgress {
      * Records a message and returns true if it shows progress. Some engines repeat the same message ten times a second
      * even while the registry sends nothing.
      */
-    boolean advances(JsonObject message) {
-        String reached = message.get("status") + " "
+    boolean update(JsonObject message) {
+        String progress = message.get("status") + " "
                 + (message.get("progressDetail") instanceof JsonObject detail ? detail.get("current") : "");
-        return !reached.equals(layers.put(String.valueOf(message.get("id")), reached));
+        return !progress.equals(layers.put(String.valueOf(message.get("id")), progress));
     }
 
     /** Returns the error in a message, if any. Old engines send only `error`, which is deprecated in newer ones. */
     static Optional<String> error(JsonObject message) {
-        JsonElement told = message.get("errorDetail") instanceof JsonObject detail && detail.has("message")
+        JsonElement reported = message.get("errorDetail") instanceof JsonObject detail && detail.has("message")
                 ? detail.get("message")
                 : message.get("error");
-        return Optional.ofNullable(told).filter(error -> !error.isJsonNull())
+        return Optional.ofNullable(reported).filter(error -> !error.isJsonNull())
                 .map(error -> error.isJsonPrimitive() ? error.getAsString() : error.toString());
     }
 }

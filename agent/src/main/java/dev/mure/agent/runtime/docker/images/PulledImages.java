@@ -32,7 +32,7 @@ public final class PulledImages {
      */
     record Pulled(ImageName image, boolean byTag) {
 
-        private String line() {
+        private String toLine() {
             return (byTag ? BY_TAG : BY_DIGEST) + image.reference() + "\n";
         }
 
@@ -76,12 +76,12 @@ public final class PulledImages {
     /** Records an image as the most recently pulled. */
     public synchronized void add(ImageName image, boolean byTag) {
         Pulled pulled = new Pulled(image, byTag);
-        images.removeIf(known -> known.image().equals(image));
+        images.removeIf(existing -> existing.image().equals(image));
         images.add(pulled);
         write();
     }
 
-    synchronized void forget(Pulled pulled) {
+    synchronized void remove(Pulled pulled) {
         if (images.remove(pulled)) {
             write();
         }
@@ -90,7 +90,7 @@ public final class PulledImages {
     private void write() {
         if (file.isPresent()) {
             try {
-                DurableFile.replace(file.get(), images.stream().map(Pulled::line).collect(Collectors.joining()));
+                DurableFile.replace(file.get(), images.stream().map(Pulled::toLine).collect(Collectors.joining()));
             } catch (IOException e) {
                 // At worst this wastes disk space: an image that is not on the list is never removed.
                 log.warn("Can't write {}: {}", file.get(), e.getMessage());

@@ -22,24 +22,24 @@ import java.util.regex.Pattern;
  * @param loginFromService true if the login came with the assignment, so that every node has the same one
  * @param loginError the reason why the user's logins could not be read; empty if they could
  */
-public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boolean ofService, String trouble) {
+public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boolean loginFromService, String loginError) {
 
-    private static final Pattern LOGIN_WANTED = Pattern.compile(
+    private static final Pattern LOGIN_REQUIRED = Pattern.compile(
             "no basic auth credentials|authentication required|unauthorized|incorrect username or password");
     private static final Pattern DENIED =
             Pattern.compile("denied|403 forbidden|authorization failed(?!: no basic auth)");
     /** The prefix that containerd adds to every authorization error of a registry. */
-    private static final String PREFACE =
+    private static final String CONTAINERD_PREFIX =
             "pull access denied, repository does not exist or may require authorization: ";
 
     /** Uses the service's login if there is one, otherwise looks up the login of the agent's user. */
-    public static RegistryAccess to(ImageName image, Optional<StoredLogin> given, DockerLogins own)
+    public static RegistryAccess of(ImageName image, Optional<StoredLogin> serviceLogin, DockerLogins userLogins)
             throws InterruptedException {
-        if (given.isPresent()) {
-            return new RegistryAccess(image, given, true, "");
+        if (serviceLogin.isPresent()) {
+            return new RegistryAccess(image, serviceLogin, true, "");
         }
         try {
-            return new RegistryAccess(image, own.find(RegistryName.of(image.name())), false, "");
+            return new RegistryAccess(image, userLogins.find(RegistryName.of(image.name())), false, "");
         } catch (IOException e) {
             // Most images need no login.
             return new RegistryAccess(image, Optional.empty(), false, String.valueOf(e.getMessage()));
@@ -48,16 +48,16 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
 
     /** Returns the authentication headers for engine requests that access the registry. */
     Map<String, String> headers() {
-        return login.map(known -> Map.of("X-Registry-Auth", encoded(known))).orElse(Map.of());
+        return login.map(credentials -> Map.of("X-Registry-Auth", encode(credentials))).orElse(Map.of());
     }
 
-    private String encoded(StoredLogin known) {
+    private String encode(StoredLogin credentials) {
         JsonObject json = new JsonObject();
-        if (known.identityToken().isEmpty()) {
-            json.addProperty("username", known.username());
-            json.addProperty("password", known.password());
+        if (credentials.identityToken().isEmpty()) {
+            json.addProperty("username", credentials.username());
+            json.addProperty("password", credentials.password());
         } else {
-            json.addProperty("identitytoken", known.identityToken());
+            json.addProperty("identitytoken", credentials.identityToken());
         }
         json.addProperty("serveraddress", RegistryName.address(registry()));
         // URL-safe Base64 is required: the engine treats a value with a plus or a slash as no login.
@@ -65,7 +65,7 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
     }
 
     /** Docker Hub is the only registry for which engines use mirrors. */
-    boolean isOfHub() {
+    boolean isDockerHub() {
         return registry().equals(RegistryName.HUB);
     }
 
@@ -78,58 +78,58 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
      *
      * @param reason the engine's error message
      */
-    ContainerRuntimeException failure(String reason) {
-        return new ContainerRuntimeException(EngineErrors.ofPull(image, reason), explained(reason));
+    ContainerRuntimeException toException(String reason) {
+        return new ContainerRuntimeException(EngineErrors.classifyPull(image, reason), explain(reason));
     }
 
     /** Returns true if another node, which may have a login or the image, could succeed. */
-    boolean mayDifferElsewhere(String reason) {
-        return EngineErrors.ofPull(image, reason) != ContainerRuntimeException.Kind.IMAGE
-                || (!ofService && (isAbout(LOGIN_WANTED, reason) || isAbout(DENIED, reason)));
+    boolean maySucceedElsewhere(String reason) {
+        return EngineErrors.classifyPull(image, reason) != ContainerRuntimeException.Kind.IMAGE
+                || (!loginFromService && (matches(LOGIN_REQUIRED, reason) || matches(DENIED, reason)));
     }
 
     /**
      * Returns true if the registry's error indicates that the image does not exist. Some registries deny access to
      * unknown images, and then also mention a login.
      */
-    boolean isUnknown(String reason) {
-        return EngineErrors.ofPull(image, reason) == ContainerRuntimeException.Kind.IMAGE
-                && (!isAbout(LOGIN_WANTED, reason) || isAbout(DENIED, reason));
+    boolean isImageUnknown(String reason) {
+        return EngineErrors.classifyPull(image, reason) == ContainerRuntimeException.Kind.IMAGE
+                && (!matches(LOGIN_REQUIRED, reason) || matches(DENIED, reason));
     }
 
     /** Returns the message that the registry has not responded yet. */
-    String silence() {
+    String noResponseMessage() {
         return "registry " + registry() + " does not answer";
     }
 
-    private String explained(String words) {
-        String reason = words.strip().replaceAll("\\s*\\R\\s*", ", ");
-        ContainerRuntimeException.Kind kind = EngineErrors.ofPull(image, reason);
+    private String explain(String engineMessage) {
+        String reason = engineMessage.strip().replaceAll("\\s*\\R\\s*", ", ");
+        ContainerRuntimeException.Kind kind = EngineErrors.classifyPull(image, reason);
         if (kind == ContainerRuntimeException.Kind.REGISTRY) {
             return "registry " + registry()
-                    + (EngineErrors.isBusy(image, reason) ? " is busy (" : " is out of reach (")
+                    + (EngineErrors.isRegistryBusy(image, reason) ? " is busy (" : " is out of reach (")
                     + reason + ")";
         }
         if (kind != ContainerRuntimeException.Kind.IMAGE) {
             return "pulling " + image.reference() + " failed: " + reason;
         }
-        boolean denied = isAbout(DENIED, reason);
-        boolean wantsLogin = isAbout(LOGIN_WANTED, reason);
-        String again =
+        boolean denied = matches(DENIED, reason);
+        boolean needsLogin = matches(LOGIN_REQUIRED, reason);
+        String advice =
                 "'" + RegistryName.loginCommand(registry()) + "', then 'mure service update --with-registry-auth'";
-        if (login.isEmpty() && wantsLogin && !denied) {
+        if (login.isEmpty() && needsLogin && !denied) {
             return "no login for registry " + registry() + ", which wants one for " + image.reference() + ": run "
-                    + again
-                    + (trouble.isEmpty() ? "" : " (" + trouble + ")");
+                    + advice
+                    + (loginError.isEmpty() ? "" : " (" + loginError + ")");
         }
-        if (login.isPresent() && (wantsLogin || denied)) {
+        if (login.isPresent() && (needsLogin || denied)) {
             return "registry " + registry() + " refuses " + image.reference() + " to the " + login.get() + " (" + reason
-                    + "): run " + again;
+                    + "): run " + advice;
         }
         return "No such image: " + image.reference() + " (pull failed: " + reason + ")";
     }
 
-    private static boolean isAbout(Pattern pattern, String reason) {
-        return pattern.matcher(reason.toLowerCase(Locale.ROOT).replace(PREFACE, "")).find();
+    private static boolean matches(Pattern pattern, String reason) {
+        return pattern.matcher(reason.toLowerCase(Locale.ROOT).replace(CONTAINERD_PREFIX, "")).find();
     }
 }

@@ -46,18 +46,18 @@ final class RegistryClient {
     private final URI base;
     private final ImageName image;
     private final Optional<StoredLogin> login;
-    private final SSLSocketFactory sockets;
+    private final SSLSocketFactory socketFactory;
     private final int timeoutMillis;
     private String authorization = "";
 
     /**
      * @param image must have a digest
      */
-    RegistryClient(URI base, ImageName image, Optional<StoredLogin> login, SSLSocketFactory sockets, Duration timeout) {
+    RegistryClient(URI base, ImageName image, Optional<StoredLogin> login, SSLSocketFactory socketFactory, Duration timeout) {
         this.base = base;
         this.image = image;
         this.login = login;
-        this.sockets = sockets;
+        this.socketFactory = socketFactory;
         this.timeoutMillis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
     }
 
@@ -65,22 +65,22 @@ final class RegistryClient {
      * Returns the image's details. For an index these are all its platforms, and the volumes of the image for this
      * host's platform, or else of the first image.
      */
-    ImageDetails details() throws IOException {
-        JsonObject manifest = content("manifests", image.digest().orElseThrow());
+    ImageDetails fetchDetails() throws IOException {
+        JsonObject manifest = fetch("manifests", image.digest().orElseThrow());
         List<JsonObject> entries = ImageJson.objects(manifest, "manifests")
-                .filter(entry -> !ImageJson.text(platform(entry), "architecture").equals("unknown"))
+                .filter(entry -> !ImageJson.string(platform(entry), "architecture").equals("unknown"))
                 .toList();
         if (entries.isEmpty()) {
-            return configOf(manifest);
+            return fetchConfig(manifest);
         }
-        String own = Architecture.normalize(Platform.architecture());
-        JsonObject chosen = entries.stream()
-                .filter(entry -> ImageJson.text(platform(entry), "architecture").equals(own)
-                        && ImageJson.text(platform(entry), "os").equals(Platform.os()))
+        String hostArchitecture = Architecture.normalize(Platform.architecture());
+        JsonObject selected = entries.stream()
+                .filter(entry -> ImageJson.string(platform(entry), "architecture").equals(hostArchitecture)
+                        && ImageJson.string(platform(entry), "os").equals(Platform.os()))
                 .findFirst()
                 .orElse(entries.getFirst());
         List<ImagePlatform> platforms = ImageJson.platforms(entries.stream().map(RegistryClient::platform));
-        return configOf(content("manifests", ImageJson.text(chosen, "digest"))).toBuilder()
+        return fetchConfig(fetch("manifests", ImageJson.string(selected, "digest"))).toBuilder()
                 .clearPlatforms()
                 .addAllPlatforms(platforms)
                 .build();
@@ -90,11 +90,11 @@ final class RegistryClient {
         return ImageJson.object(entry, "platform");
     }
 
-    private ImageDetails configOf(JsonObject manifest) throws IOException {
-        return ImageJson.details(content("blobs", ImageJson.text(ImageJson.object(manifest, "config"), "digest")));
+    private ImageDetails fetchConfig(JsonObject manifest) throws IOException {
+        return ImageJson.details(fetch("blobs", ImageJson.string(ImageJson.object(manifest, "config"), "digest")));
     }
 
-    private JsonObject content(String kind, String digest) throws IOException {
+    private JsonObject fetch(String kind, String digest) throws IOException {
         if (!digest.matches("sha256:[0-9a-f]{64}")) {
             throw new IOException("a manifest has no SHA-256 digest for its parts");
         }
@@ -119,23 +119,23 @@ final class RegistryClient {
     }
 
     private String authorize(String challenge) throws IOException {
-        String basic = login.filter(known -> known.identityToken().isEmpty())
-                .map(known -> "Basic " + Base64.getEncoder()
-                        .encodeToString((known.username() + ':' + known.password()).getBytes(StandardCharsets.UTF_8)))
+        String basic = login.filter(credentials -> credentials.identityToken().isEmpty())
+                .map(credentials -> "Basic " + Base64.getEncoder()
+                        .encodeToString((credentials.username() + ':' + credentials.password()).getBytes(StandardCharsets.UTF_8)))
                 .orElse("");
         if (!challenge.toLowerCase(Locale.ROOT).startsWith("bearer ")) {
             return basic;
         }
         String realm = parameter(challenge, "realm");
-        String query = "service=" + encoded(parameter(challenge, "service")) + "&scope="
-                + encoded("repository:" + image.path() + ":pull");
+        String query = "service=" + urlEncode(parameter(challenge, "service")) + "&scope="
+                + urlEncode("repository:" + image.path() + ":pull");
         String refreshToken = login.map(StoredLogin::identityToken).orElse("");
-        JsonObject granted = ImageJson.parse(bodyOf(refreshToken.isEmpty()
+        JsonObject tokenResponse = ImageJson.parse(bodyOf(refreshToken.isEmpty()
                 ? send(URI.create(realm + (realm.contains("?") ? '&' : '?') + query), basic, "")
                 : send(URI.create(realm), "",
-                        query + "&grant_type=refresh_token&client_id=mure&refresh_token=" + encoded(refreshToken))));
-        String token = ImageJson.text(granted, "token");
-        return "Bearer " + (token.isEmpty() ? ImageJson.text(granted, "access_token") : token);
+                        query + "&grant_type=refresh_token&client_id=mure&refresh_token=" + urlEncode(refreshToken))));
+        String token = ImageJson.string(tokenResponse, "token");
+        return "Bearer " + (token.isEmpty() ? ImageJson.string(tokenResponse, "access_token") : token);
     }
 
     /** @param form the body of a POST; empty for a GET */
@@ -146,7 +146,7 @@ final class RegistryClient {
         HttpURLConnection connection = (HttpURLConnection) url.toURL().openConnection();
         try {
             if (connection instanceof HttpsURLConnection secure) {
-                secure.setSSLSocketFactory(sockets);
+                secure.setSSLSocketFactory(socketFactory);
             }
             connection.setConnectTimeout(timeoutMillis);
             connection.setReadTimeout(timeoutMillis);
@@ -190,7 +190,7 @@ final class RegistryClient {
         return matcher.find() ? matcher.group(1) : "";
     }
 
-    private static String encoded(String text) {
+    private static String urlEncode(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 

@@ -17,7 +17,7 @@ final class RegistryEndpoints {
     /**
      * @param sendLogin false for a mirror, which is not operated by the registry and must not receive its credentials
      */
-    record Endpoint(URI url, boolean getsLogin) {}
+    record Endpoint(URI url, boolean sendLogin) {}
 
     private RegistryEndpoints() {}
 
@@ -29,9 +29,9 @@ final class RegistryEndpoints {
      */
     static List<Endpoint> of(String registry, JsonObject info) throws UnknownHostException {
         JsonObject config = ImageJson.object(info, "RegistryConfig");
-        boolean proxied = !ImageJson.text(info, "HttpsProxy").isEmpty();
+        boolean proxied = !ImageJson.string(info, "HttpsProxy").isEmpty();
         if (registry.equals(RegistryName.HUB)) {
-            List<String> mirrors = ImageJson.texts(config, "Mirrors");
+            List<String> mirrors = ImageJson.strings(config, "Mirrors");
             if (proxied) {
                 return List.of();
             }
@@ -48,7 +48,7 @@ final class RegistryEndpoints {
     }
 
     private static boolean isInsecure(URI url, String registry, JsonObject config) throws UnknownHostException {
-        String secure = ImageJson.text(ImageJson.object(ImageJson.object(config, "IndexConfigs"), registry), "Secure");
+        String secure = ImageJson.string(ImageJson.object(ImageJson.object(config, "IndexConfigs"), registry), "Secure");
         if (!secure.isEmpty()) {
             return secure.equals("false");
         }
@@ -56,14 +56,14 @@ final class RegistryEndpoints {
             throw new UnknownHostException(registry);
         }
         InetAddress address = InetAddress.getByName(url.getHost());
-        return ImageJson.texts(config, "InsecureRegistryCIDRs").stream().anyMatch(range -> contains(range, address));
+        return ImageJson.strings(config, "InsecureRegistryCIDRs").stream().anyMatch(cidr -> contains(cidr, address));
     }
 
-    private static boolean contains(String range, InetAddress address) {
-        int slash = range.indexOf('/');
-        byte[] first = InetAddress.ofLiteral(range.substring(0, slash)).getAddress();
-        int hostBits = first.length * Byte.SIZE - Integer.parseInt(range.substring(slash + 1));
-        return first.length == address.getAddress().length && new BigInteger(1, first).shiftRight(hostBits)
+    private static boolean contains(String cidr, InetAddress address) {
+        int slash = cidr.indexOf('/');
+        byte[] network = InetAddress.ofLiteral(cidr.substring(0, slash)).getAddress();
+        int hostBits = network.length * Byte.SIZE - Integer.parseInt(cidr.substring(slash + 1));
+        return network.length == address.getAddress().length && new BigInteger(1, network).shiftRight(hostBits)
                 .equals(new BigInteger(1, address.getAddress()).shiftRight(hostBits));
     }
 }

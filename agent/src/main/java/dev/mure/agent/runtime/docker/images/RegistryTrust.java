@@ -26,46 +26,46 @@ import javax.net.ssl.X509TrustManager;
  */
 record RegistryTrust(Path directory, List<Path> bundles) {
 
-    static final RegistryTrust OF_MACHINE = new RegistryTrust(Path.of("/etc/docker/certs.d"),
+    static final RegistryTrust SYSTEM = new RegistryTrust(Path.of("/etc/docker/certs.d"),
             List.of(Path.of("/etc/ssl/certs/ca-certificates.crt"), Path.of("/etc/pki/tls/certs/ca-bundle.crt")));
 
-    SSLSocketFactory sockets(String registry) throws IOException {
+    SSLSocketFactory socketFactory(String registry) throws IOException {
         List<Path> files = new ArrayList<>(bundles);
         if (Files.isDirectory(directory.resolve(registry))) {
-            try (DirectoryStream<Path> own = Files.newDirectoryStream(directory.resolve(registry), "*.crt")) {
-                own.forEach(files::add);
+            try (DirectoryStream<Path> certificates = Files.newDirectoryStream(directory.resolve(registry), "*.crt")) {
+                certificates.forEach(files::add);
             }
         }
         files.removeIf(file -> !Files.isReadable(file));
         try {
-            return files.isEmpty() ? HttpsURLConnection.getDefaultSSLSocketFactory() : trusting(files);
+            return files.isEmpty() ? HttpsURLConnection.getDefaultSSLSocketFactory() : socketFactoryTrusting(files);
         } catch (GeneralSecurityException e) {
             throw new IOException("can't load the certificates for " + registry + ": " + e.getMessage(), e);
         }
     }
 
-    private static SSLSocketFactory trusting(List<Path> files) throws IOException, GeneralSecurityException {
-        TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        managers.init((KeyStore) null);
-        List<Certificate> authorities = new ArrayList<>();
-        for (TrustManager manager : managers.getTrustManagers()) {
-            if (manager instanceof X509TrustManager usual) {
-                authorities.addAll(List.of(usual.getAcceptedIssuers()));
+    private static SSLSocketFactory socketFactoryTrusting(List<Path> files) throws IOException, GeneralSecurityException {
+        TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        factory.init((KeyStore) null);
+        List<Certificate> caCertificates = new ArrayList<>();
+        for (TrustManager manager : factory.getTrustManagers()) {
+            if (manager instanceof X509TrustManager defaultManager) {
+                caCertificates.addAll(List.of(defaultManager.getAcceptedIssuers()));
             }
         }
         for (Path file : files) {
             try (InputStream in = Files.newInputStream(file)) {
-                authorities.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
+                caCertificates.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
             }
         }
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        for (int i = 0; i < authorities.size(); i++) {
-            store.setCertificateEntry(Integer.toString(i), authorities.get(i));
+        for (int i = 0; i < caCertificates.size(); i++) {
+            store.setCertificateEntry(Integer.toString(i), caCertificates.get(i));
         }
-        managers.init(store);
+        factory.init(store);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, managers.getTrustManagers(), null);
+        context.init(null, factory.getTrustManagers(), null);
         return context.getSocketFactory();
     }
 }

@@ -22,7 +22,7 @@ public final class SharedPulls {
 
     private static final Logger log = LoggerFactory.getLogger(SharedPulls.class);
 
-    private static final String AGAIN = "; it is asked again within a minute";
+    private static final String RETRY_NOTICE = "; it is asked again within a minute";
 
     /**
      * The backoff for an unavailable registry.
@@ -31,42 +31,42 @@ public final class SharedPulls {
      * @param timeout the time after which a task that has seen more than one pull fail gives up, because another node
      *     may have the image or be able to reach the registry
      */
-    public record Patience(Duration firstPause, Duration longestPause, Duration limit) {
+    public record RetryPolicy(Duration initialDelay, Duration maxDelay, Duration timeout) {
 
-        public static final Patience USUAL =
-                new Patience(Duration.ofSeconds(2), Duration.ofMinutes(1), Duration.ofSeconds(30));
+        public static final RetryPolicy DEFAULT =
+                new RetryPolicy(Duration.ofSeconds(2), Duration.ofMinutes(1), Duration.ofSeconds(30));
     }
 
     /** Makes one attempt to pull an image. */
     @FunctionalInterface
     public interface Puller {
-        public void pull(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException;
+        public void pull(RegistryAccess access, Consumer<String> onWait) throws ContainerRuntimeException, InterruptedException;
     }
 
     /** Includes the login, because a different login may have more permissions. */
-    private record Wanted(String image, Optional<StoredLogin> login) {}
+    private record PullKey(String image, Optional<StoredLogin> login) {}
 
     private final Puller puller;
-    private final Patience timeout;
+    private final RetryPolicy retryPolicy;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private final Map<Wanted, Pull> pulls = new HashMap<>(); // Guarded by lock, including the values.
+    private final Map<PullKey, Pull> pulls = new HashMap<>(); // Guarded by lock, including the values.
 
-    public SharedPulls(Puller puller, Patience timeout) {
+    public SharedPulls(Puller puller, RetryPolicy retryPolicy) {
         this.puller = puller;
-        this.timeout = timeout;
+        this.retryPolicy = retryPolicy;
     }
 
     /** The shared state of one image's pull. */
     private static final class Pull {
-        int waiting;
-        boolean underWay;
-        int ended;
+        int waiters;
+        boolean inProgress;
+        int completed;
         Optional<ContainerRuntimeException> failure = Optional.empty();
         /** Consecutive failures of kind REGISTRY. */
-        int failures;
-        long pausedUntilNanos = System.nanoTime();
-        String trouble = "";
+        int registryFailures;
+        long retryAtNanos = System.nanoTime();
+        String waitReason = "";
     }
 
     /**
@@ -76,37 +76,37 @@ public final class SharedPulls {
      *     same value repeatedly
      * @throws ContainerRuntimeException like {@link ImagePuller#pull}; REGISTRY only after the retry timeout
      */
-    public void pull(RegistryAccess access, Consumer<String> registryTrouble)
+    public void pull(RegistryAccess access, Consumer<String> onWait)
             throws ContainerRuntimeException, InterruptedException {
-        long since = System.nanoTime();
+        long startNanos = System.nanoTime();
         lock.lockInterruptibly();
-        Pull pull = join(new Wanted(access.image().reference(), access.login()));
+        Pull pull = join(new PullKey(access.image().reference(), access.login()));
         try {
-            int first = pull.ended;
-            int seen = first;
+            int completedBefore = pull.completed;
+            int completedSeen = completedBefore;
             while (true) {
-                if (pull.ended != seen) {
-                    seen = pull.ended;
+                if (pull.completed != completedSeen) {
+                    completedSeen = pull.completed;
                     if (pull.failure.isEmpty()) {
                         return;
                     }
-                    boolean patient = seen - first < 2 || System.nanoTime() - since < timeout.limit().toNanos();
-                    if (pull.failures == 0 || !patient) {
-                        throw again(pull.failure.get());
+                    boolean mayRetry = completedSeen - completedBefore < 2 || System.nanoTime() - startNanos < retryPolicy.timeout().toNanos();
+                    if (pull.registryFailures == 0 || !mayRetry) {
+                        throw copyOf(pull.failure.get());
                     }
                 }
-                registryTrouble.accept(pull.trouble);
-                long left = pull.pausedUntilNanos - System.nanoTime();
-                if (pull.underWay) {
+                onWait.accept(pull.waitReason);
+                long remainingNanos = pull.retryAtNanos - System.nanoTime();
+                if (pull.inProgress) {
                     changed.await();
-                } else if (left > 0) {
-                    boolean _ = changed.await(left, TimeUnit.NANOSECONDS);
+                } else if (remainingNanos > 0) {
+                    boolean _ = changed.await(remainingNanos, TimeUnit.NANOSECONDS);
                 } else {
-                    tryOnce(pull, access, registryTrouble);
+                    tryOnce(pull, access, onWait);
                 }
             }
         } finally {
-            pull.waiting--;
+            pull.waiters--;
             lock.unlock();
         }
     }
@@ -115,66 +115,66 @@ public final class SharedPulls {
      * Retains a failed pull for a while after its last waiter has left, so that the backoff also applies to later
      * tasks.
      */
-    private Pull join(Wanted wanted) {
+    private Pull join(PullKey key) {
         long now = System.nanoTime();
-        pulls.values().removeIf(known -> known.waiting == 0
-                && now - known.pausedUntilNanos > (known.failures == 0 ? 0 : timeout.longestPause().toNanos()));
-        Pull pull = pulls.computeIfAbsent(wanted, _ -> new Pull());
-        pull.waiting++;
+        pulls.values().removeIf(candidate -> candidate.waiters == 0
+                && now - candidate.retryAtNanos > (candidate.registryFailures == 0 ? 0 : retryPolicy.maxDelay().toNanos()));
+        Pull pull = pulls.computeIfAbsent(key, _ -> new Pull());
+        pull.waiters++;
         return pull;
     }
 
     /** Runs on the thread of one waiting task. If that thread is interrupted, another waiter takes over. */
-    private void tryOnce(Pull pull, RegistryAccess access, Consumer<String> registryTrouble)
+    private void tryOnce(Pull pull, RegistryAccess access, Consumer<String> onWait)
             throws InterruptedException {
-        pull.underWay = true;
+        pull.inProgress = true;
         lock.unlock();
         Optional<ContainerRuntimeException> failure = Optional.empty();
-        boolean ended = false;
+        boolean completed = false;
         try {
-            puller.pull(access, trouble -> {
+            puller.pull(access, waitReason -> {
                 lock.lock();
                 try {
-                    pull.trouble = trouble;
+                    pull.waitReason = waitReason;
                     changed.signalAll();
                 } finally {
                     lock.unlock();
                 }
-                registryTrouble.accept(trouble);
+                onWait.accept(waitReason);
             });
-            ended = true;
+            completed = true;
         } catch (ContainerRuntimeException e) {
             failure = Optional.of(e);
-            ended = true;
+            completed = true;
         } finally {
             lock.lock();
-            pull.underWay = false;
-            if (ended) {
-                note(pull, failure);
+            pull.inProgress = false;
+            if (completed) {
+                recordResult(pull, failure);
             }
             changed.signalAll();
         }
     }
 
-    private void note(Pull pull, Optional<ContainerRuntimeException> failure) {
-        pull.ended++;
+    private void recordResult(Pull pull, Optional<ContainerRuntimeException> failure) {
+        pull.completed++;
         pull.failure = failure;
-        boolean passes = failure.filter(known -> known.kind() == ContainerRuntimeException.Kind.REGISTRY).isPresent();
-        pull.failures = passes ? pull.failures + 1 : 0;
-        if (pull.failures == 1) {
+        boolean retryable = failure.filter(candidate -> candidate.kind() == ContainerRuntimeException.Kind.REGISTRY).isPresent();
+        pull.registryFailures = retryable ? pull.registryFailures + 1 : 0;
+        if (pull.registryFailures == 1) {
             log.warn("Waiting for a registry: {}", pull.failure.get().reason());
         }
-        pull.trouble = passes ? failure.map(ContainerRuntimeException::reason).orElse("") + AGAIN : "";
-        pull.pausedUntilNanos = System.nanoTime() + (passes ? pauseNanos(pull.failures) : 0);
+        pull.waitReason = retryable ? failure.map(ContainerRuntimeException::reason).orElse("") + RETRY_NOTICE : "";
+        pull.retryAtNanos = System.nanoTime() + (retryable ? backoffNanos(pull.registryFailures) : 0);
     }
 
-    private long pauseNanos(int failures) {
-        return Math.min(timeout.firstPause().toNanos() << Math.min(failures - 1, 20),
-                timeout.longestPause().toNanos());
+    private long backoffNanos(int registryFailures) {
+        return Math.min(retryPolicy.initialDelay().toNanos() << Math.min(registryFailures - 1, 20),
+                retryPolicy.maxDelay().toNanos());
     }
 
     /** Gives each task its own exception instance. */
-    private static ContainerRuntimeException again(ContainerRuntimeException failure) {
+    private static ContainerRuntimeException copyOf(ContainerRuntimeException failure) {
         return new ContainerRuntimeException(failure.kind(), failure.reason(), failure);
     }
 }

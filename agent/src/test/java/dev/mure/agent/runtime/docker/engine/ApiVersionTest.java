@@ -21,6 +21,6 @@ class ApiVersionTest {
             99999999999.1, -
             """)
     void isTheNewestThatBothSidesKnow(String engines, String common) {
-        assertThat(ApiVersion.common(engines).map(ApiVersion::toString)).isEqualTo(Optional.ofNullable(common));
+        assertThat(ApiVersion.negotiate(engines).map(ApiVersion::toString)).isEqualTo(Optional.ofNullable(common));
     }
 }

@@ -45,7 +45,7 @@ class EngineErrorsTest {
             """)
     void pull(Kind kind, String reason) {
         ImageName image = ImageName.parse(reason.contains("/timeout:") ? "localhost:5000/timeout:9" : "web:9");
-        assertThat(EngineErrors.ofPull(image, reason)).isEqualTo(kind);
+        assertThat(EngineErrors.classifyPull(image, reason)).isEqualTo(kind);
     }
 
     @ParameterizedTest(name = "{0}: {2}")
@@ -64,7 +64,7 @@ class EngineErrorsTest {
             INFRASTRUCTURE | 503 | dial unix /run/containerd/containerd.sock: timeout
             """)
     void create(Kind kind, int status, String reason) {
-        assertThat(EngineErrors.ofCreate(status, reason)).isEqualTo(kind);
+        assertThat(EngineErrors.classifyCreate(status, reason)).isEqualTo(kind);
     }
 
     @ParameterizedTest(name = "{0}: {2}")
@@ -88,7 +88,7 @@ class EngineErrorsTest {
             INFRASTRUCTURE | 500 | error creating overlay mount to /var/lib/docker/overlay2/1/merged: no space left on device
             """)
     void start(Kind kind, int status, String reason) {
-        assertThat(EngineErrors.ofStart(status, reason)).isEqualTo(kind);
+        assertThat(EngineErrors.classifyStart(status, reason)).isEqualTo(kind);
     }
 
     @ParameterizedTest(name = "{1}: {0}")

@@ -26,7 +26,7 @@ class PullProgressTest {
                 "{'status':'Download complete','progressDetail':{},'id':'a'}",
                 "{'status':'Downloading','progressDetail':{'current':11,'total':99},'id':'b'}")
                 .map(PullProgressTest::message)
-                .map(progress::advances))
+                .map(progress::update))
                 .containsExactly(true, true, true, false, false, true, true, false, false);
     }
 

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerRuntimeException.Kind;
-import dev.mure.agent.runtime.docker.images.SharedPulls.Patience;
+import dev.mure.agent.runtime.docker.images.SharedPulls.RetryPolicy;
 import dev.mure.node.registry.ImageName;
 import dev.mure.node.registry.StoredLogin;
 import java.time.Duration;
@@ -45,7 +45,7 @@ class SharedPullsTest {
     }
 
     private SharedPulls pulls(Duration firstPause, Duration longestPause, Duration limit) {
-        return new SharedPulls(this::ask, new Patience(firstPause, longestPause, limit));
+        return new SharedPulls(this::ask, new RetryPolicy(firstPause, longestPause, limit));
     }
 
     private void ask(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException {

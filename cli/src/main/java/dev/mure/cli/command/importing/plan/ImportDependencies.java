@@ -38,7 +38,7 @@ public final class ImportDependencies {
         this.findings = findings;
     }
 
-    List<CreateNetworkRequest> networks(List<SwarmService> services) {
+    List<CreateNetworkRequest> networksToCreate(List<SwarmService> services) {
         List<SwarmNetwork> used = services.stream().flatMap(service -> swarm.networksOf(service).stream())
                 .filter(SwarmNetwork::isOverlay).distinct().toList();
         used.forEach(this::check);
@@ -56,31 +56,31 @@ public final class ImportDependencies {
 
     private void check(SwarmNetwork network) {
         String subject = "network " + network.name();
-        Network ours = mure.networks().get(network.name());
-        if (ours == null) {
-            findings.note(subject + " gets other addresses than " + network.network().getSubnet());
-        } else if (ours.getInternal() != network.network().getInternal()) {
-            findings.obstacle(subject + " is in Mure already, and only one of the two is internal: mure network rm "
+        Network existing = mure.networks().get(network.name());
+        if (existing == null) {
+            findings.addNote(subject + " gets other addresses than " + network.network().getSubnet());
+        } else if (existing.getInternal() != network.network().getInternal()) {
+            findings.addError(subject + " is in Mure already, and only one of the two is internal: mure network rm "
                     + network.name());
         }
         if (network.ipv6()) {
-            findings.risk(subject + " will have no IPv6");
+            findings.addRisk(subject + " will have no IPv6");
         }
         if (network.network().getAttachable()) {
-            findings.note(subject
+            findings.addNote(subject
                     + ": containers that joined it by hand stay in the swarm's, and reach its services no longer");
         }
     }
 
-    List<CreateFileRequest> configs(List<SwarmService> services) {
+    List<CreateFileRequest> configsToCreate(List<SwarmService> services) {
         List<CreateFileRequest> missing = new ArrayList<>();
-        for (CreateFileRequest config : used(services, swarm.configs(),
+        for (CreateFileRequest config : referencedFiles(services, swarm.configs(),
                 container -> container.getConfigsList().stream().map(ConfigReference::getConfigName))) {
-            ByteString ours = mure.configs().get(config.getName());
-            if (ours == null && plannedConfigs.add(config.getName())) {
+            ByteString existing = mure.configs().get(config.getName());
+            if (existing == null && plannedConfigs.add(config.getName())) {
                 missing.add(config.toBuilder().setKind(FileKind.FILE_KIND_CONFIG).build());
-            } else if (ours != null && !ours.equals(config.getData())) {
-                findings.risk("config " + config.getName() + " is in Mure already, with other content: mure config rm "
+            } else if (existing != null && !existing.equals(config.getData())) {
+                findings.addRisk("config " + config.getName() + " is in Mure already, with other content: mure config rm "
                         + config.getName());
             }
         }
@@ -88,28 +88,28 @@ public final class ImportDependencies {
     }
 
     void checkSecrets(List<SwarmService> services) {
-        for (CreateFileRequest secret : used(services, swarm.secrets(),
+        for (CreateFileRequest secret : referencedFiles(services, swarm.secrets(),
                 container -> container.getSecretsList().stream().map(SecretReference::getSecretName))) {
             if (mure.secrets().contains(secret.getName())) {
-                findings.note("secret " + secret.getName() + ": the one in Mure is used");
+                findings.addNote("secret " + secret.getName() + ": the one in Mure is used");
             } else {
-                findings.obstacle("secret " + secret.getName() + " can't be read from the swarm: " + creation(secret));
+                findings.addError("secret " + secret.getName() + " can't be read from the swarm: " + createCommand(secret));
             }
         }
     }
 
-    private static String creation(CreateFileRequest secret) {
+    private static String createCommand(CreateFileRequest secret) {
         StringBuilder command = new StringBuilder("mure secret create ");
         for (Label label : secret.getLabelsList()) {
-            command.append("--label ").append(ShellQuoting.quoted(label.getKey() + "=" + label.getValue())).append(' ');
+            command.append("--label ").append(ShellQuoting.quote(label.getKey() + "=" + label.getValue())).append(' ');
         }
         if (!secret.getTemplateDriver().isEmpty()) {
-            command.append("--template-driver ").append(ShellQuoting.quoted(secret.getTemplateDriver())).append(' ');
+            command.append("--template-driver ").append(ShellQuoting.quote(secret.getTemplateDriver())).append(' ');
         }
         return command.append(secret.getName()).append(" FILE").toString();
     }
 
-    private static List<CreateFileRequest> used(List<SwarmService> services, Map<String, CreateFileRequest> files,
+    private static List<CreateFileRequest> referencedFiles(List<SwarmService> services, Map<String, CreateFileRequest> files,
             Function<ContainerSpec, Stream<String>> names) {
         return services.stream().map(service -> service.spec().getTask().getContainer()).flatMap(names).distinct()
                 .flatMap(name -> Stream.ofNullable(files.get(name))).toList();

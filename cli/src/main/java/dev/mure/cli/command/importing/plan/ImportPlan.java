@@ -20,44 +20,44 @@ public final class ImportPlan {
     private final SwarmInventory swarm;
     private final MureInventory mure;
     private final PlanFindings findings = new PlanFindings();
-    private final NodeMapping machines;
-    private final ImportDependencies belongings;
+    private final NodeMapping nodeMapping;
+    private final ImportDependencies dependencies;
     private final List<ImportStep> steps = new ArrayList<>();
-    private final List<UpdateNodeRequest> labels;
+    private final List<UpdateNodeRequest> labelUpdates;
 
     /**
      * Builds the plan.
      *
      * @param requested names of services or stacks; empty for all
      */
-    public ImportPlan(SwarmInventory swarm, MureInventory mure, List<String> wanted) {
+    public ImportPlan(SwarmInventory swarm, MureInventory mure, List<String> requested) {
         this.swarm = swarm;
         this.mure = mure;
-        this.machines = new NodeMapping(swarm, mure);
-        this.belongings = new ImportDependencies(swarm, mure, findings);
-        List<String> staying = new ArrayList<>();
+        this.nodeMapping = new NodeMapping(swarm, mure);
+        this.dependencies = new ImportDependencies(swarm, mure, findings);
+        List<String> skipReasons = new ArrayList<>();
         // Groups in progress go first, because their services are down.
-        MigrationGroups.of(swarm, wanted, findings).stream().sorted(Comparator.comparing(group -> !isBegun(group)))
+        MigrationGroups.of(swarm, requested, findings).stream().sorted(Comparator.comparing(group -> !isInProgress(group)))
                 .forEach(group -> {
-                    List<String> reasons = isBegun(group) ? List.of() : new UnsupportedServices(swarm, machines).reasons(group);
+                    List<String> reasons = isInProgress(group) ? List.of() : new UnsupportedServices(swarm, nodeMapping).reasons(group);
                     if (reasons.isEmpty()) {
-                        plan(group);
+                        planGroup(group);
                     }
                     String names = group.stream().map(SwarmService::name).collect(Collectors.joining(", "));
-                    reasons.forEach(reason -> staying.add(reason + "; staying in the swarm: " + names));
+                    reasons.forEach(reason -> skipReasons.add(reason + "; staying in the swarm: " + names));
                 });
         swarm.unreadable().stream()
-                .filter(service -> wanted.isEmpty() || wanted.stream().anyMatch(name -> MigrationGroups.isMeant(service, name)))
-                .forEach(service -> staying.add(UnsupportedServices.reason(service) + "; it stays in the swarm"));
+                .filter(service -> requested.isEmpty() || requested.stream().anyMatch(name -> MigrationGroups.matchesName(service, name)))
+                .forEach(service -> skipReasons.add(UnsupportedServices.reason(service) + "; it stays in the swarm"));
         // Skipped services block a run only if services were requested by name, or if nothing else is left to move.
-        staying.forEach(wanted.isEmpty() && !steps.isEmpty() ? findings::note : findings::obstacle);
+        skipReasons.forEach(requested.isEmpty() && !steps.isEmpty() ? findings::addNote : findings::addError);
         if (!steps.isEmpty()) {
-            machines.check(
+            nodeMapping.check(
                     steps.stream().flatMap(step -> step.moves().stream()).flatMap(move -> move.nodeIds().stream())
                             .collect(Collectors.toSet()),
                     findings);
         }
-        labels = steps.isEmpty() ? List.of() : machines.labels(findings);
+        labelUpdates = steps.isEmpty() ? List.of() : nodeMapping.labelUpdates(findings);
     }
 
     public List<ImportStep> steps() {
@@ -65,55 +65,55 @@ public final class ImportPlan {
     }
 
     /** Returns the node label updates to apply before the first step. */
-    public List<UpdateNodeRequest> labels() {
-        return labels;
+    public List<UpdateNodeRequest> labelUpdates() {
+        return labelUpdates;
     }
 
     public PlanFindings findings() {
         return findings;
     }
 
-    private boolean isBegun(List<SwarmService> group) {
-        return group.stream().anyMatch(service -> mure.has(service, Arrival.Phase.STARTED)
-                || (service.isParked() && mure.has(service, Arrival.Phase.HELD)));
+    private boolean isInProgress(List<SwarmService> group) {
+        return group.stream().anyMatch(service -> mure.isInPhase(service, Arrival.Phase.STARTED)
+                || (service.isParked() && mure.isInPhase(service, Arrival.Phase.HELD)));
     }
 
-    private void plan(List<SwarmService> group) {
-        boolean begun = isBegun(group);
+    private void planGroup(List<SwarmService> group) {
+        boolean inProgress = isInProgress(group);
         List<ServiceMove> moves = new ArrayList<>();
-        List<ServiceMove> fresh = new ArrayList<>();
+        List<ServiceMove> newMoves = new ArrayList<>();
         for (SwarmService service : group) {
-            SwarmServiceInspector inspection = new SwarmServiceInspector(swarm, machines, findings, service);
-            Optional<ImportView> there = mure.importOf(service);
-            if (mure.has(service, Arrival.Phase.DONE)) {
-                checkArrived(service);
-            } else if (there.isPresent() && begun) {
-                List<String> nodes = there.get().getArrival().getNodeIdsList().stream().map(machines::swarmId).toList();
-                moves.add(new ServiceMove(service, nodes, machines.names(nodes), nodes.isEmpty() && inspection.isFinished()));
+            SwarmServiceInspector inspector = new SwarmServiceInspector(swarm, nodeMapping, findings, service);
+            Optional<ImportView> existing = mure.importOf(service);
+            if (mure.isInPhase(service, Arrival.Phase.DONE)) {
+                checkImported(service);
+            } else if (existing.isPresent() && inProgress) {
+                List<String> nodes = existing.get().getArrival().getNodeIdsList().stream().map(nodeMapping::swarmId).toList();
+                moves.add(new ServiceMove(service, nodes, nodeMapping.names(nodes), nodes.isEmpty() && inspector.isFinished()));
             } else if (service.isParked()) {
-                findings.note(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
-                        + swarm.wayBack(service));
+                findings.addNote(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
+                        + swarm.rollbackCommand(service));
             } else {
                 // Recreate a service that an earlier run only prepared: the swarm may have changed since.
-                inspection.move().ifPresent(fresh::add);
+                inspector.planMove().ifPresent(newMoves::add);
             }
         }
-        moves.addAll(fresh);
+        moves.addAll(newMoves);
         if (!moves.isEmpty()) {
-            List<SwarmService> services = ServiceMove.services(fresh);
-            belongings.checkSecrets(services);
-            steps.add(new ImportStep(moves, begun, belongings.networks(services), belongings.configs(services),
-                    fresh.stream().map(new ServiceTranslator(swarm, machines, findings)::of).toList()));
+            List<SwarmService> services = ServiceMove.services(newMoves);
+            dependencies.checkSecrets(services);
+            steps.add(new ImportStep(moves, inProgress, dependencies.networksToCreate(services), dependencies.configsToCreate(services),
+                    newMoves.stream().map(new ServiceTranslator(swarm, nodeMapping, findings)::translate).toList()));
         }
     }
 
     /**
      * Checks that an imported service does not also run in the swarm: a pipeline that still deploys there restarts it.
      */
-    private void checkArrived(SwarmService service) {
-        if (swarm.tasksOf(service).stream().anyMatch(SwarmTask::isWanted)) {
-            findings.obstacle(service.name() + ": was moved, and runs in the swarm again; end one of the two: "
-                    + swarm.docker("service rm " + service.name()) + ", or " + swarm.wayBack(service));
+    private void checkImported(SwarmService service) {
+        if (swarm.tasksOf(service).stream().anyMatch(SwarmTask::shouldRun)) {
+            findings.addError(service.name() + ": was moved, and runs in the swarm again; end one of the two: "
+                    + swarm.dockerCommand("service rm " + service.name()) + ", or " + swarm.rollbackCommand(service));
         }
     }
 }

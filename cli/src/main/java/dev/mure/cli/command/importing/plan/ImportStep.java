@@ -12,7 +12,7 @@ import java.util.List;
  *
  * @param inProgress true if an earlier run has stopped some of the services in the swarm
  */
-public record ImportStep(List<ServiceMove> moves, boolean begun, List<CreateNetworkRequest> networks,
+public record ImportStep(List<ServiceMove> moves, boolean inProgress, List<CreateNetworkRequest> networks,
         List<CreateFileRequest> configs,
         List<CreateServiceRequest> services) {
 
@@ -20,12 +20,12 @@ public record ImportStep(List<ServiceMove> moves, boolean begun, List<CreateNetw
      * Builds the dry-run request for the managers. Secrets and configs are omitted because they may not exist yet; the
      * plan checks them itself.
      */
-    public PlanImportRequest trial(List<UpdateNodeRequest> labels) {
-        PlanImportRequest.Builder trial =
+    public PlanImportRequest dryRunRequest(List<UpdateNodeRequest> labels) {
+        PlanImportRequest.Builder request =
                 PlanImportRequest.newBuilder().addAllNodes(labels).addAllNetworks(networks).addAllServices(services);
-        trial.getServicesBuilderList()
+        request.getServicesBuilderList()
                 .forEach(service -> service.getSpecBuilder().getTaskBuilder().getContainerBuilder().clearSecrets()
                         .clearConfigs());
-        return trial.build();
+        return request.build();
     }
 }

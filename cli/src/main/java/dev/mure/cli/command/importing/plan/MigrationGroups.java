@@ -22,42 +22,42 @@ final class MigrationGroups {
      *
      * @param requested names of services or stacks, at least one of which a group must contain; empty for all
      */
-    static List<List<SwarmService>> of(SwarmInventory swarm, List<String> wanted, PlanFindings findings) {
-        for (String name : wanted) {
-            if (swarm.services().stream().noneMatch(service -> isMeant(service, name))
-                    && swarm.unreadable().stream().noneMatch(service -> isMeant(service, name))) {
-                findings.obstacle("the swarm has no service or stack " + name + ": " + swarm.docker("service ls"));
+    static List<List<SwarmService>> of(SwarmInventory swarm, List<String> requested, PlanFindings findings) {
+        for (String name : requested) {
+            if (swarm.services().stream().noneMatch(service -> matchesName(service, name))
+                    && swarm.unreadable().stream().noneMatch(service -> matchesName(service, name))) {
+                findings.addError("the swarm has no service or stack " + name + ": " + swarm.dockerCommand("service ls"));
             }
         }
-        return all(swarm).stream()
-                .filter(group -> wanted.isEmpty()
-                        || group.stream().anyMatch(service -> wanted.stream().anyMatch(name -> isMeant(service, name))))
+        return allGroups(swarm).stream()
+                .filter(group -> requested.isEmpty()
+                        || group.stream().anyMatch(service -> requested.stream().anyMatch(name -> matchesName(service, name))))
                 .toList();
     }
 
-    static boolean isMeant(UnreadableService service, String name) {
+    static boolean matchesName(UnreadableService service, String name) {
         return service.name().equals(name) || service.stack().equals(name);
     }
 
-    private static boolean isMeant(SwarmService service, String name) {
+    private static boolean matchesName(SwarmService service, String name) {
         return service.name().equals(name) || service.spec().getLabelsList().stream()
                 .anyMatch(label -> label.getKey().equals(StackLabel.KEY) && label.getValue().equals(name));
     }
 
-    private static List<List<SwarmService>> all(SwarmInventory swarm) {
+    private static List<List<SwarmService>> allGroups(SwarmInventory swarm) {
         Map<String, List<SwarmService>> unvisited = new HashMap<>();
-        NavigableSet<SwarmService> left = new TreeSet<>(Comparator.comparing(SwarmService::name));
+        NavigableSet<SwarmService> ungrouped = new TreeSet<>(Comparator.comparing(SwarmService::name));
         for (SwarmService service : swarm.services()) {
-            left.add(service);
+            ungrouped.add(service);
             swarm.overlaysOf(List.of(service))
                     .forEach(network -> unvisited.computeIfAbsent(network.name(), _ -> new ArrayList<>()).add(service));
         }
         List<List<SwarmService>> groups = new ArrayList<>();
-        while (!left.isEmpty()) {
-            List<SwarmService> group = new ArrayList<>(List.of(left.removeFirst()));
+        while (!ungrouped.isEmpty()) {
+            List<SwarmService> group = new ArrayList<>(List.of(ungrouped.removeFirst()));
             for (int i = 0; i < group.size(); i++) {
                 for (SwarmNetwork network : swarm.overlaysOf(List.of(group.get(i)))) {
-                    unvisited.getOrDefault(network.name(), List.of()).stream().filter(left::remove).forEach(group::add);
+                    unvisited.getOrDefault(network.name(), List.of()).stream().filter(ungrouped::remove).forEach(group::add);
                     unvisited.remove(network.name());
                 }
             }

@@ -26,7 +26,7 @@ public record MureInventory(List<Node> nodes, Map<String, ImportView> imports, M
         return Optional.ofNullable(imports.get(service.id()));
     }
 
-    boolean has(SwarmService service, Arrival.Phase phase) {
+    boolean isInPhase(SwarmService service, Arrival.Phase phase) {
         return importOf(service).filter(view -> view.getArrival().getPhase() == phase).isPresent();
     }
 }

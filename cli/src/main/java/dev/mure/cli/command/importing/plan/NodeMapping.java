@@ -20,20 +20,20 @@ import java.util.stream.Collectors;
 final class NodeMapping {
 
     /** Engine labels become node labels with this prefix, which works with agents of any version. */
-    static final String OF_ENGINE = "engine.";
+    static final String ENGINE_LABEL_PREFIX = "engine.";
 
     private final SwarmInventory swarm;
-    private final Map<String, SwarmNode> inSwarm = new HashMap<>();
+    private final Map<String, SwarmNode> swarmNodes = new HashMap<>();
     private final Map<String, Node> bySwarmId = new HashMap<>();
     private final Map<String, Node> byId = new HashMap<>();
 
     NodeMapping(SwarmInventory swarm, MureInventory mure) {
         this.swarm = swarm;
-        swarm.nodes().forEach(node -> inSwarm.put(node.id(), node));
+        swarm.nodes().forEach(node -> swarmNodes.put(node.id(), node));
         for (Node node : mure.nodes()) {
             byId.put(node.getId(), node);
             // A host that rejoined has left a stale node that is down; prefer the ready node.
-            bySwarmId.merge(node.getDescription().getSwarmNodeId(), node, (one, other) -> isReady(one) ? one : other);
+            bySwarmId.merge(node.getDescription().getSwarmNodeId(), node, (first, second) -> isReady(first) ? first : second);
         }
         bySwarmId.remove("");
     }
@@ -42,24 +42,24 @@ final class NodeMapping {
         return node.getState() == NodeState.NODE_STATE_READY;
     }
 
-    Optional<Node> inMure(String swarmId) {
+    Optional<Node> mureNode(String swarmId) {
         return Optional.ofNullable(bySwarmId.get(swarmId));
     }
 
-    Optional<SwarmNode> inSwarm(String swarmId) {
-        return Optional.ofNullable(inSwarm.get(swarmId));
+    Optional<SwarmNode> swarmNode(String swarmId) {
+        return Optional.ofNullable(swarmNodes.get(swarmId));
     }
 
     /** Returns the swarm id of a Mure node, or the given id if the node is not in the swarm. */
     String swarmId(String id) {
         return Optional.ofNullable(byId.get(id)).map(node -> node.getDescription().getSwarmNodeId())
-                .filter(known -> !known.isEmpty()).orElse(id);
+                .filter(found -> !found.isEmpty()).orElse(id);
     }
 
     /** Returns the human-readable name of a node. */
     String name(String swarmId) {
-        return inMure(swarmId).or(() -> Optional.ofNullable(byId.get(swarmId))).map(Node::getName)
-                .or(() -> inSwarm(swarmId).map(SwarmNode::hostname)).orElse(swarmId);
+        return mureNode(swarmId).or(() -> Optional.ofNullable(byId.get(swarmId))).map(Node::getName)
+                .or(() -> swarmNode(swarmId).map(SwarmNode::hostname)).orElse(swarmId);
     }
 
     /** Returns the distinct names of the nodes, sorted and comma-separated. */
@@ -68,9 +68,9 @@ final class NodeMapping {
     }
 
     /** Returns Mure's name for the node with this swarm hostname. */
-    String renamed(String hostname) {
+    String translateHostname(String hostname) {
         return swarm.nodes().stream().filter(node -> node.hostname().equalsIgnoreCase(hostname))
-                .flatMap(node -> inMure(node.id()).stream()).map(Node::getName).findFirst().orElse(hostname);
+                .flatMap(node -> mureNode(node.id()).stream()).map(Node::getName).findFirst().orElse(hostname);
     }
 
     /**
@@ -80,20 +80,20 @@ final class NodeMapping {
      */
     void check(Set<String> used, PlanFindings findings) {
         for (SwarmNode node : swarm.nodes()) {
-            Optional<Node> ours = inMure(node.id()).filter(NodeMapping::isReady);
+            Optional<Node> mureNode = mureNode(node.id()).filter(NodeMapping::isReady);
             String subject = "node " + name(node.id());
-            String join = ": start its agent, or join it as 'mure swarm join-token worker' says";
-            boolean active = ours.filter(known -> known.getAvailability() == Node.Availability.ACTIVE).isPresent();
-            if (ours.isEmpty() && used.contains(node.id())) {
-                findings.obstacle(subject + " has tasks, and no agent of this version of Mure" + join);
-            } else if (ours.isEmpty() && node.ready()) {
-                findings.risk(subject + " has no agent of Mure, so published ports will not answer there" + join);
+            String joinHint = ": start its agent, or join it as 'mure swarm join-token worker' says";
+            boolean active = mureNode.filter(found -> found.getAvailability() == Node.Availability.ACTIVE).isPresent();
+            if (mureNode.isEmpty() && used.contains(node.id())) {
+                findings.addError(subject + " has tasks, and no agent of this version of Mure" + joinHint);
+            } else if (mureNode.isEmpty() && node.ready()) {
+                findings.addRisk(subject + " has no agent of Mure, so published ports will not answer there" + joinHint);
             } else if (!active && used.contains(node.id())) {
-                findings.obstacle(
+                findings.addError(
                         subject + " has tasks, and takes none in Mure: mure node update --availability active "
                                 + name(node.id()));
             } else if (active && !node.isActive() && !used.contains(node.id())) {
-                findings.risk(
+                findings.addRisk(
                         subject + " takes no tasks in the swarm, but does in Mure: mure node update --availability "
                                 + node.availability() + " " + name(node.id()));
             }
@@ -101,23 +101,23 @@ final class NodeMapping {
     }
 
     /** Returns updates that add the labels that Mure's nodes lack. A label already set in Mure is not overwritten. */
-    List<UpdateNodeRequest> labels(PlanFindings findings) {
+    List<UpdateNodeRequest> labelUpdates(PlanFindings findings) {
         return swarm.nodes().stream()
-                .flatMap(node -> inMure(node.id()).map(ours -> labels(node, ours, findings)).stream())
+                .flatMap(node -> mureNode(node.id()).map(mureNode -> labelUpdates(node, mureNode, findings)).stream())
                 .filter(update -> update.getAddLabelsCount() > 0)
                 .toList();
     }
 
-    private static UpdateNodeRequest labels(SwarmNode node, Node ours, PlanFindings findings) {
-        List<Label> wanted = new ArrayList<>(node.labels());
-        node.engineLabels().forEach(label -> wanted.add(label.toBuilder().setKey(OF_ENGINE + label.getKey()).build()));
-        UpdateNodeRequest.Builder update = UpdateNodeRequest.newBuilder().setNode(ours.getId());
-        for (Label label : wanted) {
-            if (ours.getLabelsList().stream().noneMatch(own -> own.getKey().equals(label.getKey()))) {
+    private static UpdateNodeRequest labelUpdates(SwarmNode node, Node mureNode, PlanFindings findings) {
+        List<Label> desired = new ArrayList<>(node.labels());
+        node.engineLabels().forEach(label -> desired.add(label.toBuilder().setKey(ENGINE_LABEL_PREFIX + label.getKey()).build()));
+        UpdateNodeRequest.Builder update = UpdateNodeRequest.newBuilder().setNode(mureNode.getId());
+        for (Label label : desired) {
+            if (mureNode.getLabelsList().stream().noneMatch(existing -> existing.getKey().equals(label.getKey()))) {
                 update.addAddLabels(label);
-                findings.note("node " + ours.getName() + " gets the label " + label.getKey() + "=" + label.getValue());
-            } else if (!ours.getLabelsList().contains(label)) {
-                findings.note("node " + ours.getName() + " keeps its label " + label.getKey()
+                findings.addNote("node " + mureNode.getName() + " gets the label " + label.getKey() + "=" + label.getValue());
+            } else if (!mureNode.getLabelsList().contains(label)) {
+                findings.addNote("node " + mureNode.getName() + " keeps its label " + label.getKey()
                         + ", which in the swarm is " + label.getValue());
             }
         }

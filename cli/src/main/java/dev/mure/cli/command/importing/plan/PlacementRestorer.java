@@ -18,52 +18,52 @@ import java.util.Set;
 public final class PlacementRestorer {
 
     /** The next action to take on the service. */
-    public sealed interface Next {}
+    public sealed interface Action {}
 
     /** Updates the service to this spec. */
-    public record Update(String spec) implements Next {}
+    public record Update(String spec) implements Action {}
 
     /** Waits until the given reason no longer applies. */
-    public record Wait(String reason) implements Next {}
+    public record Wait(String reason) implements Action {}
 
     private PlacementRestorer() {}
 
     /** Returns the next action for a service that is being rolled back and no longer has tasks in Mure. */
-    public static Next next(SwarmInventory swarm, SwarmService service, List<SwarmTask> tasks) {
+    public static Action nextAction(SwarmInventory swarm, SwarmService service, List<SwarmTask> tasks) {
         boolean global = service.spec().hasGlobal();
-        List<SwarmTask> wanted = tasks.stream().filter(SwarmTask::isWanted).toList();
+        List<SwarmTask> desired = tasks.stream().filter(SwarmTask::shouldRun).toList();
         int replicas = global
-                ? Math.max(wanted.size(), Math.min(1, service.nodeIds().size()))
+                ? Math.max(desired.size(), Math.min(1, service.nodeIds().size()))
                 : service.spec().getReplicated().getReplicas();
         if (service.isStopped() && replicas > 0) {
             return swarm.isBoundToNodes(service) && tasks.stream().anyMatch(SwarmTask::isAlive)
                     ? new Wait(service.name() + ": its earlier tasks in the swarm have not ended")
-                    : widen(swarm, service, replicas);
+                    : allowNextNode(swarm, service, replicas);
         }
-        boolean placed = wanted.stream().filter(SwarmTask::isAlive).count() >= service.presentReplicas();
-        if (!global && placed && service.presentReplicas() < replicas) {
-            return widen(swarm, service, replicas);
+        boolean placed = desired.stream().filter(SwarmTask::isAlive).count() >= service.currentReplicas();
+        if (!global && placed && service.currentReplicas() < replicas) {
+            return allowNextNode(swarm, service, replicas);
         }
-        long running = wanted.stream().filter(SwarmTask::runs).count();
+        long running = desired.stream().filter(SwarmTask::isRunning).count();
         return running >= replicas
-                ? new Update(service.restored())
+                ? new Update(service.restoredSpec())
                 : new Wait(service.name() + ": " + running + " of " + replicas + " tasks run in the swarm"
                         + tasks.stream().map(SwarmTask::error).filter(error -> !error.isEmpty()).findFirst()
                                 .map(": "::concat).orElse(""));
     }
 
-    private static Update widen(SwarmInventory swarm, SwarmService service, int replicas) {
+    private static Update allowNextNode(SwarmInventory swarm, SwarmService service, int replicas) {
         List<String> nodes = service.nodeIds();
-        int next = service.presentReplicas() + 1;
-        if (service.spec().hasGlobal() || !swarm.isBoundToNodes(service) || next > nodes.size()) {
-            return new Update(service.resumed());
+        int nextReplicas = service.currentReplicas() + 1;
+        if (service.spec().hasGlobal() || !swarm.isBoundToNodes(service) || nextReplicas > nodes.size()) {
+            return new Update(service.resumedSpec());
         }
-        Set<String> allowed = Set.copyOf(nodes.subList(0, next));
-        while (next < Math.min(replicas, nodes.size()) && allowed.contains(nodes.get(next))) {
-            next++;
+        Set<String> allowed = Set.copyOf(nodes.subList(0, nextReplicas));
+        while (nextReplicas < Math.min(replicas, nodes.size()) && allowed.contains(nodes.get(nextReplicas))) {
+            nextReplicas++;
         }
         // Constraints are ANDed, so allowing several nodes requires excluding all the others.
-        return new Update(service.steered(next, allowed.size() == 1
+        return new Update(service.constrainedSpec(nextReplicas, allowed.size() == 1
                 ? List.of("node.id==" + nodes.getFirst())
                 : swarm.nodes().stream().map(SwarmNode::id).filter(node -> !allowed.contains(node))
                         .map("node.id!="::concat).toList()));
@@ -73,12 +73,12 @@ public final class PlacementRestorer {
      * Returns a warning if a slot may be restored to the wrong node. Every node gets a task again, but with per-slot
      * volumes it must also be the same slot.
      */
-    static Optional<String> doubt(SwarmService service, List<String> nodes) {
-        List<String> later = nodes.stream().dropWhile(node -> node.equals(nodes.getFirst())).toList();
-        boolean certain = later.isEmpty() || Set.copyOf(nodes).size() == later.size() + 1;
+    static Optional<String> slotPlacementRisk(SwarmService service, List<String> nodes) {
+        List<String> remainingNodes = nodes.stream().dropWhile(node -> node.equals(nodes.getFirst())).toList();
+        boolean deterministic = remainingNodes.isEmpty() || Set.copyOf(nodes).size() == remainingNodes.size() + 1;
         return service.spec().getTask().getContainer().getMountsList().stream()
                 .map(Mount::getSource)
-                .filter(source -> !certain && source.contains(".Task.Slot"))
+                .filter(source -> !deterministic && source.contains(".Task.Slot"))
                 .findFirst()
                 .map(source -> service.name()
                         + ": several slots share a node, so on the way back Swarm may start one where its " + source

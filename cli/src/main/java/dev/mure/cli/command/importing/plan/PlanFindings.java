@@ -8,27 +8,27 @@ import java.util.stream.Stream;
 /** The errors, risks and notes that the user must see before anything moves: one line each, without duplicates. */
 public final class PlanFindings {
 
-    private final Set<String> obstacles = new LinkedHashSet<>();
+    private final Set<String> errors = new LinkedHashSet<>();
     private final Set<String> risks = new LinkedHashSet<>();
     private final Set<String> notes = new LinkedHashSet<>();
 
     /** Adds a problem that blocks the run until it is fixed. */
-    public void obstacle(String line) {
-        obstacles.add(line);
+    public void addError(String line) {
+        errors.add(line);
     }
 
     /** Adds a problem that blocks the run until it is fixed or accepted with {@code --force}. */
-    void risk(String line) {
+    void addRisk(String line) {
         risks.add(line);
     }
 
-    public void note(String line) {
+    public void addNote(String line) {
         notes.add(line);
     }
 
     /** Returns the findings that block the run. */
     public List<String> blockers(boolean forced) {
-        return Stream.concat(obstacles.stream(),
+        return Stream.concat(errors.stream(),
                 risks.stream().filter(_ -> !forced).map(risk -> risk + " (--force accepts that)")).toList();
     }
 

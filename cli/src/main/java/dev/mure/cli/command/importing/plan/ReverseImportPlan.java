@@ -15,7 +15,7 @@ public final class ReverseImportPlan {
     private final SwarmInventory swarm;
     private final MureInventory mure;
     private final PlanFindings findings = new PlanFindings();
-    private final NodeMapping machines;
+    private final NodeMapping nodeMapping;
     private final List<List<ServiceMove>> steps;
 
     /**
@@ -23,21 +23,21 @@ public final class ReverseImportPlan {
      *
      * @param requested names of services or stacks; empty for all
      */
-    public ReverseImportPlan(SwarmInventory swarm, MureInventory mure, List<String> wanted) {
+    public ReverseImportPlan(SwarmInventory swarm, MureInventory mure, List<String> requested) {
         this.swarm = swarm;
         this.mure = mure;
-        this.machines = new NodeMapping(swarm, mure);
-        this.steps = MigrationGroups.of(swarm, wanted, findings).stream()
+        this.nodeMapping = new NodeMapping(swarm, mure);
+        this.steps = MigrationGroups.of(swarm, requested, findings).stream()
                 .sorted(Comparator.comparing(group -> group.stream().noneMatch(SwarmService::isReturning)))
                 .map(group -> group.stream().filter(service -> service.isParked() || mure.importOf(service).isPresent())
-                        .map(this::move).toList())
+                        .map(this::planMove).toList())
                 .filter(moves -> !moves.isEmpty())
                 .toList();
     }
 
     /** Returns the names of the services in the requested groups whose rollback has started but not finished. */
-    public static List<String> unfinished(SwarmInventory swarm, List<String> wanted) {
-        return MigrationGroups.of(swarm, wanted, new PlanFindings()).stream().flatMap(List::stream).filter(SwarmService::isReturning)
+    public static List<String> unfinishedRollbacks(SwarmInventory swarm, List<String> requested) {
+        return MigrationGroups.of(swarm, requested, new PlanFindings()).stream().flatMap(List::stream).filter(SwarmService::isReturning)
                 .map(SwarmService::name).toList();
     }
 
@@ -50,36 +50,36 @@ public final class ReverseImportPlan {
         return findings;
     }
 
-    private ServiceMove move(SwarmService service) {
-        Optional<ImportView> there = mure.importOf(service).filter(_ -> !service.isReturning());
+    private ServiceMove planMove(SwarmService service) {
+        Optional<ImportView> imported = mure.importOf(service).filter(_ -> !service.isReturning());
         List<String> nodes =
-                there.map(view -> view.getArrival().getNodeIdsList().stream().map(machines::swarmId).toList())
+                imported.map(view -> view.getArrival().getNodeIdsList().stream().map(nodeMapping::swarmId).toList())
                         .orElse(service.nodeIds());
-        if (there.isPresent() && service.isParked()) {
-            check(service, there.get(), nodes);
+        if (imported.isPresent() && service.isParked()) {
+            check(service, imported.get(), nodes);
         }
-        return new ServiceMove(service, nodes, machines.names(nodes), false);
+        return new ServiceMove(service, nodes, nodeMapping.names(nodes), false);
     }
 
-    private void check(SwarmService service, ImportView there, List<String> nodes) {
+    private void check(SwarmService service, ImportView imported, List<String> nodes) {
         String subject = service.name() + ": ";
-        if (there.getUpdated()) {
-            findings.risk(subject + "was updated in Mure, and the swarm would run what it ran before on today's data");
+        if (imported.getUpdated()) {
+            findings.addRisk(subject + "was updated in Mure, and the swarm would run what it ran before on today's data");
         }
-        boolean steered = service.spec().hasReplicated() && swarm.isBoundToNodes(service);
+        boolean pinned = service.spec().hasReplicated() && swarm.isBoundToNodes(service);
         int replicas = service.spec().getReplicated().getReplicas();
-        if (steered && nodes.size() > replicas) {
-            findings.risk(subject + "has " + nodes.size() + " replicas in Mure, and the swarm would run " + replicas);
+        if (pinned && nodes.size() > replicas) {
+            findings.addRisk(subject + "has " + nodes.size() + " replicas in Mure, and the swarm would run " + replicas);
         }
-        PlacementRestorer.doubt(service, nodes).ifPresent(findings::risk);
+        PlacementRestorer.slotPlacementRisk(service, nodes).ifPresent(findings::addRisk);
         for (String node : nodes) {
-            if (machines.inMure(node).filter(ours -> !NodeMapping.isReady(ours)).isPresent()) {
-                findings.obstacle("node " + machines.name(node)
+            if (nodeMapping.mureNode(node).filter(mureNode -> !NodeMapping.isReady(mureNode)).isPresent()) {
+                findings.addError("node " + nodeMapping.name(node)
                         + " is down in Mure, so its tasks can't be stopped: start its agent");
             }
-            if (steered && machines.inSwarm(node).filter(known -> known.ready() && known.isActive()).isEmpty()) {
-                findings.obstacle(subject + "has to stay on " + machines.name(node)
-                        + ", which takes no tasks of the swarm: " + swarm.docker("node ls"));
+            if (pinned && nodeMapping.swarmNode(node).filter(swarmNode -> swarmNode.ready() && swarmNode.isActive()).isEmpty()) {
+                findings.addError(subject + "has to stay on " + nodeMapping.name(node)
+                        + ", which takes no tasks of the swarm: " + swarm.dockerCommand("node ls"));
             }
         }
     }

@@ -12,7 +12,7 @@ import java.util.List;
  * @param finished true if the service has run to completion. It is then left untouched in the swarm, where any change
  *     would run it again
  */
-public record ServiceMove(SwarmService service, List<String> nodeIds, String nodes, boolean finished) {
+public record ServiceMove(SwarmService service, List<String> nodeIds, String nodeNames, boolean finished) {
 
     /** Returns the services of the given moves. */
     public static List<SwarmService> services(List<ServiceMove> moves) {

@@ -25,19 +25,19 @@ final class ServiceTranslator {
     private static final String ENGINE_LABEL = "engine.labels.";
 
     private final SwarmInventory swarm;
-    private final NodeMapping machines;
+    private final NodeMapping nodeMapping;
     private final PlanFindings findings;
 
-    ServiceTranslator(SwarmInventory swarm, NodeMapping machines, PlanFindings findings) {
+    ServiceTranslator(SwarmInventory swarm, NodeMapping nodeMapping, PlanFindings findings) {
         this.swarm = swarm;
-        this.machines = machines;
+        this.nodeMapping = nodeMapping;
         this.findings = findings;
     }
 
-    CreateServiceRequest of(ServiceMove move) {
+    CreateServiceRequest translate(ServiceMove move) {
         CreateServiceRequest.Builder request = CreateServiceRequest.newBuilder().setSpec(move.service().spec());
         Arrival.Builder arrival = request.getArrivalBuilder().setSwarmServiceId(move.service().id());
-        move.nodeIds().forEach(node -> machines.inMure(node).map(Node::getId).ifPresent(arrival::addNodeIds));
+        move.nodeIds().forEach(node -> nodeMapping.mureNode(node).map(Node::getId).ifPresent(arrival::addNodeIds));
         ServiceSpec.Builder spec = request.getSpecBuilder();
         // The count is lower than in the swarm only if the service has run to completion, or if the plan has an error
         // that explains it.
@@ -48,7 +48,7 @@ final class ServiceTranslator {
         }
         TaskSpec.Builder task = spec.getTaskBuilder().clearForceUpdate();
         task.getNetworksBuilderList().forEach(network -> network.setTarget(swarm.network(network.getTarget()).name()));
-        place(spec.getName(), task.getPlacementBuilder());
+        translatePlacement(spec.getName(), task.getPlacementBuilder());
         ContainerSpec.Builder container = task.getContainerBuilder();
         container.getSecretsBuilderList().forEach(SecretReference.Builder::clearSecretId);
         container.getConfigsBuilderList().forEach(ConfigReference.Builder::clearConfigId);
@@ -57,37 +57,37 @@ final class ServiceTranslator {
         return request.setImageChoice(image.choice()).setImageDigest(image.digest()).build();
     }
 
-    private void place(String service, Placement.Builder placement) {
+    private void translatePlacement(String service, Placement.Builder placement) {
         for (int i = 0; i < placement.getConstraintsCount(); i++) {
-            placement.setConstraints(i, constraint(service, placement.getConstraints(i)));
+            placement.setConstraints(i, translateConstraint(service, placement.getConstraints(i)));
         }
         for (PlacementPreference.Builder preference : placement.getPreferencesBuilderList()) {
-            preference.getSpreadBuilder().setSpreadDescriptor(key(preference.getSpread().getSpreadDescriptor()));
+            preference.getSpreadBuilder().setSpreadDescriptor(translateKey(preference.getSpread().getSpreadDescriptor()));
         }
     }
 
-    private String constraint(String service, String text) {
+    private String translateConstraint(String service, String text) {
         Matcher parts = CONSTRAINT.matcher(text);
         if (!parts.matches()) {
             return text;
         }
-        String key = key(parts.group(1));
+        String key = translateKey(parts.group(1));
         String value = switch (key.toLowerCase(Locale.ROOT)) {
-            case "node.id" -> machines.inMure(parts.group(3)).map(Node::getId).orElse(parts.group(3));
-            case "node.hostname" -> machines.renamed(parts.group(3));
+            case "node.id" -> nodeMapping.mureNode(parts.group(3)).map(Node::getId).orElse(parts.group(3));
+            case "node.hostname" -> nodeMapping.translateHostname(parts.group(3));
             default -> parts.group(3);
         };
         if (key.equals(parts.group(1)) && value.equalsIgnoreCase(parts.group(3))) {
             return text;
         }
-        String ours = key + parts.group(2) + value;
-        findings.note(service + ": the constraint " + text + " becomes " + ours + "; write that in your files too");
-        return ours;
+        String translated = key + parts.group(2) + value;
+        findings.addNote(service + ": the constraint " + text + " becomes " + translated + "; write that in your files too");
+        return translated;
     }
 
-    private static String key(String key) {
+    private static String translateKey(String key) {
         return key.toLowerCase(Locale.ROOT).startsWith(ENGINE_LABEL)
-                ? "node.labels." + NodeMapping.OF_ENGINE + key.substring(ENGINE_LABEL.length())
+                ? "node.labels." + NodeMapping.ENGINE_LABEL_PREFIX + key.substring(ENGINE_LABEL.length())
                 : key;
     }
 }

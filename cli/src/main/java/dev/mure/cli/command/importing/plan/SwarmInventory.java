@@ -41,8 +41,8 @@ public record SwarmInventory(String address, List<SwarmNode> nodes, List<SwarmSe
     }
 
     /** Returns the overlay networks that any of the given services is attached to. */
-    public List<SwarmNetwork> overlaysOf(List<SwarmService> some) {
-        return some.stream().flatMap(service -> networksOf(service).stream()).filter(SwarmNetwork::isOverlay).distinct()
+    public List<SwarmNetwork> overlaysOf(List<SwarmService> members) {
+        return members.stream().flatMap(service -> networksOf(service).stream()).filter(SwarmNetwork::isOverlay).distinct()
                 .toList();
     }
 
@@ -57,12 +57,12 @@ public record SwarmInventory(String address, List<SwarmNode> nodes, List<SwarmSe
     }
 
     /** Returns a Docker command line that addresses this swarm, regardless of the current {@code DOCKER_HOST}. */
-    String docker(String command) {
-        return "docker -H " + ShellQuoting.quoted(address) + " " + command;
+    String dockerCommand(String command) {
+        return "docker -H " + ShellQuoting.quote(address) + " " + command;
     }
 
     /** Returns the command line that rolls a service back to the swarm. */
-    public String wayBack(SwarmService service) {
-        return "mure import --from " + ShellQuoting.quoted(address) + " --back " + service.name();
+    public String rollbackCommand(SwarmService service) {
+        return "mure import --from " + ShellQuoting.quote(address) + " --back " + service.name();
     }
 }

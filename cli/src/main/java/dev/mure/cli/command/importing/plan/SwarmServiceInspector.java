@@ -15,46 +15,46 @@ import java.util.Optional;
 final class SwarmServiceInspector {
 
     private final SwarmInventory swarm;
-    private final NodeMapping machines;
+    private final NodeMapping nodeMapping;
     private final PlanFindings findings;
     private final SwarmService service;
     private final ServiceSpec spec;
     private final List<SwarmTask> tasks;
     private final List<SwarmTask> running;
 
-    SwarmServiceInspector(SwarmInventory swarm, NodeMapping machines, PlanFindings findings, SwarmService service) {
+    SwarmServiceInspector(SwarmInventory swarm, NodeMapping nodeMapping, PlanFindings findings, SwarmService service) {
         this.swarm = swarm;
-        this.machines = machines;
+        this.nodeMapping = nodeMapping;
         this.findings = findings;
         this.service = service;
         this.spec = service.spec();
         this.tasks = swarm.tasksOf(service);
         this.running =
-                tasks.stream().filter(SwarmTask::runs).sorted(Comparator.comparingLong(SwarmTask::slot)).toList();
+                tasks.stream().filter(SwarmTask::isRunning).sorted(Comparator.comparingLong(SwarmTask::slot)).toList();
     }
 
     /** Plans the move of the service; empty if it stays in the swarm. */
-    Optional<ServiceMove> move() {
+    Optional<ServiceMove> planMove() {
         boolean finished = isFinished();
         if (isJob() && !finished) {
-            findings.obstacle(about("this job is at work: wait until it is done"));
+            findings.addError(withServiceName("this job is at work: wait until it is done"));
             return Optional.empty();
         }
         if (finished && (spec.hasGlobal() || spec.hasGlobalJob())) {
-            findings.note(about("has done its work on each node and stays behind, since Mure would run it again"));
+            findings.addNote(withServiceName("has done its work on each node and stays behind, since Mure would run it again"));
             return Optional.empty();
         }
         if (finished) {
-            findings.note(about("has done its work, and comes with 0 replicas; to run it again: mure service scale "
+            findings.addNote(withServiceName("has done its work, and comes with 0 replicas; to run it again: mure service scale "
                     + service.name() + "=1"));
         } else {
             checkTasks();
         }
         List<String> nodes = running.stream().map(SwarmTask::nodeId).toList();
         service.unknownFields()
-                .forEach(field -> findings.risk(about("Mure does not have " + field + ", and would run it without")));
-        spec.getTask().getContainer().getMountsList().forEach(mount -> check(mount, nodes));
-        return Optional.of(new ServiceMove(service, nodes, machines.names(nodes), finished));
+                .forEach(field -> findings.addRisk(withServiceName("Mure does not have " + field + ", and would run it without")));
+        spec.getTask().getContainer().getMountsList().forEach(mount -> checkMount(mount, nodes));
+        return Optional.of(new ServiceMove(service, nodes, nodeMapping.names(nodes), finished));
     }
 
     private boolean isJob() {
@@ -67,9 +67,9 @@ final class SwarmServiceInspector {
      */
     boolean isFinished() {
         RestartPolicy.Condition restart = spec.getTask().getRestart().getCondition();
-        boolean once = (restart == RestartPolicy.Condition.NONE || restart == RestartPolicy.Condition.ON_FAILURE)
+        boolean oneShot = (restart == RestartPolicy.Condition.NONE || restart == RestartPolicy.Condition.ON_FAILURE)
                 && !service.isStopped() && tasks.stream().anyMatch(task -> task.state().equals("complete"));
-        return (isJob() || once) && tasks.stream().noneMatch(task -> task.isWanted() || task.isAlive());
+        return (isJob() || oneShot) && tasks.stream().noneMatch(task -> task.shouldRun() || task.isAlive());
     }
 
     /**
@@ -77,42 +77,42 @@ final class SwarmServiceInspector {
      * can be observed only on a reachable node.
      */
     private void checkTasks() {
-        long wanted = spec.hasGlobal()
-                ? tasks.stream().filter(SwarmTask::isWanted).count()
+        long desired = spec.hasGlobal()
+                ? tasks.stream().filter(SwarmTask::shouldRun).count()
                 : spec.getReplicated().getReplicas();
         if (service.isUpdating()) {
-            findings.obstacle(about("its update in the swarm is not over: let it end, or "
-                    + swarm.docker("service rollback " + service.name())));
-        } else if (running.size() != wanted) {
-            findings.obstacle(about(running.size() + " of " + wanted + " tasks run in the swarm; mend that first: "
-                    + swarm.docker("service ps --no-trunc " + service.name())));
+            findings.addError(withServiceName("its update in the swarm is not over: let it end, or "
+                    + swarm.dockerCommand("service rollback " + service.name())));
+        } else if (running.size() != desired) {
+            findings.addError(withServiceName(running.size() + " of " + desired + " tasks run in the swarm; mend that first: "
+                    + swarm.dockerCommand("service ps --no-trunc " + service.name())));
         }
         for (SwarmTask task : tasks) {
-            if (task.isAlive() && machines.inSwarm(task.nodeId()).filter(SwarmNode::ready).isEmpty()) {
-                findings.obstacle("node " + machines.name(task.nodeId())
+            if (task.isAlive() && nodeMapping.swarmNode(task.nodeId()).filter(SwarmNode::ready).isEmpty()) {
+                findings.addError("node " + nodeMapping.name(task.nodeId())
                         + " is down in the swarm, and may still run tasks: bring it back, or "
-                        + swarm.docker("node rm " + task.nodeId()));
+                        + swarm.dockerCommand("node rm " + task.nodeId()));
             }
         }
     }
 
-    private void check(Mount mount, List<String> nodes) {
+    private void checkMount(Mount mount, List<String> nodes) {
         String source = mount.getSource();
         if (mount.getType() == Mount.Type.VOLUME && source.isEmpty()) {
-            findings.risk(about(
+            findings.addRisk(withServiceName(
                     "its volume at " + mount.getTarget() + " has no name, so its data goes with the swarm's task"));
         } else if (mount.getType() == Mount.Type.VOLUME && nodes.isEmpty() && swarm.nodes().size() > 1) {
-            String line = about("runs nowhere, so the swarm does not say which node has volume " + source);
+            String line = withServiceName("runs nowhere, so the swarm does not say which node has volume " + source);
             if (spec.getTask().getPlacement().getConstraintsCount() == 0) {
-                findings.risk(line + ": its next task may find an empty one");
+                findings.addRisk(line + ": its next task may find an empty one");
             } else {
-                findings.note(line + ": its constraints have to lead there");
+                findings.addNote(line + ": its constraints have to lead there");
             }
         } else if (source.endsWith("/docker.sock")) {
-            findings.note(
-                    about("at " + source + " it will see the services of Mure, and no longer those of the swarm"));
+            findings.addNote(
+                    withServiceName("at " + source + " it will see the services of Mure, and no longer those of the swarm"));
         }
-        if (TaskTemplate.isValue(source)) {
+        if (TaskTemplate.isTemplated(source)) {
             checkTemplate(source, nodes);
         }
     }
@@ -120,16 +120,16 @@ final class SwarmServiceInspector {
     private void checkTemplate(String source, List<String> nodes) {
         boolean bySlot = source.contains(".Task.Slot");
         boolean renumbered = !running.isEmpty() && running.getLast().slot() != running.size();
-        boolean renamed = nodes.stream().flatMap(node -> machines.inSwarm(node).stream())
-                .anyMatch(node -> !machines.name(node.id()).equals(node.hostname()));
+        boolean renamed = nodes.stream().flatMap(node -> nodeMapping.swarmNode(node).stream())
+                .anyMatch(node -> !nodeMapping.name(node.id()).equals(node.hostname()));
         if (source.contains(".Node.ID") || source.contains(".Service.ID") || (bySlot && renumbered)
                 || (source.contains(".Node.Hostname") && renamed)) {
-            findings.risk(about(source + " is filled in otherwise in Mure, so tasks would not find their data"));
+            findings.addRisk(withServiceName(source + " is filled in otherwise in Mure, so tasks would not find their data"));
         }
-        PlacementRestorer.doubt(service, nodes).ifPresent(findings::risk);
+        PlacementRestorer.slotPlacementRisk(service, nodes).ifPresent(findings::addRisk);
     }
 
-    private String about(String words) {
-        return service.name() + ": " + words;
+    private String withServiceName(String message) {
+        return service.name() + ": " + message;
     }
 }

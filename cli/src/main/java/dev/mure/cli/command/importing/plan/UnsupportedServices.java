@@ -13,7 +13,7 @@ import java.util.Optional;
  * Finds the services that Mure cannot run, regardless of the state of the swarm. They stay in the swarm, together with
  * all services that share a network with them.
  */
-record UnsupportedServices(SwarmInventory swarm, NodeMapping machines) {
+record UnsupportedServices(SwarmInventory swarm, NodeMapping nodeMapping) {
 
     static String reason(UnreadableService service) {
         return service.name() + ": Mure cannot read its spec: " + service.reason();
@@ -23,26 +23,26 @@ record UnsupportedServices(SwarmInventory swarm, NodeMapping machines) {
     List<String> reasons(List<SwarmService> group) {
         List<String> reasons = new ArrayList<>();
         List<SwarmNetwork> overlays = swarm.overlaysOf(group);
-        for (UnreadableService other : swarm.unreadable()) {
-            other.networks().stream().map(swarm::network).filter(overlays::contains).findFirst()
-                    .ifPresent(network -> reasons.add("network " + network.name() + " is shared with " + other.name()
-                            + ", whose spec Mure cannot read: " + other.reason()));
+        for (UnreadableService unreadable : swarm.unreadable()) {
+            unreadable.networks().stream().map(swarm::network).filter(overlays::contains).findFirst()
+                    .ifPresent(network -> reasons.add("network " + network.name() + " is shared with " + unreadable.name()
+                            + ", whose spec Mure cannot read: " + unreadable.reason()));
         }
         for (SwarmService service : group) {
             if (!service.isParked()) {
                 swarm.networksOf(service).stream().filter(network -> !network.isOverlay() && !network.isBuiltIn())
                         .forEach(network -> reasons.add("network " + network.name() + " has the driver "
                                 + network.driver() + ", which Mure lacks: take " + service.name() + " out of it"));
-                refusal(service).ifPresent(reasons::add);
+                validationError(service).ifPresent(reasons::add);
             }
         }
         return reasons;
     }
 
-    private Optional<String> refusal(SwarmService service) {
+    private Optional<String> validationError(SwarmService service) {
         ServiceMove move = new ServiceMove(service, List.of(), "", false);
         try {
-            SpecValidation.check(new ServiceTranslator(swarm, machines, new PlanFindings()).of(move).getSpec());
+            SpecValidation.check(new ServiceTranslator(swarm, nodeMapping, new PlanFindings()).translate(move).getSpec());
             return Optional.empty();
         } catch (InvalidSpecException e) {
             return Optional.of(service.name() + ": " + e.getMessage());

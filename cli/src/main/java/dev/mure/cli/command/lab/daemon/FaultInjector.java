@@ -3,7 +3,7 @@ package dev.mure.cli.command.lab.daemon;
 import dev.mure.cli.command.lab.fault.Expectation;
 import dev.mure.cli.command.lab.fault.FaultAction;
 import dev.mure.cli.command.lab.fault.NodeCondition;
-import dev.mure.cli.command.lab.fault.NodeCondition.Life;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
@@ -23,18 +23,18 @@ import java.util.stream.Stream;
 /** Injects faults into a cluster, one at a time, and compares the observed state with the expected state. */
 final class FaultInjector {
     /** Maximum time to wait for an election in progress when a fault targets the leader. */
-    private static final Duration ELECTION = Duration.ofSeconds(30);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(30);
 
     private final LocalCluster cluster;
     private final List<LabNode> nodes;
-    private final LeaderProbe lookout;
-    private final WriteProbe witness;
+    private final LeaderProbe leaderProbe;
+    private final WriteProbe writeProbe;
 
     FaultInjector(LocalCluster cluster) {
         this.cluster = cluster;
         this.nodes = cluster.processes().stream().map(process -> new LabNode(cluster, process)).toList();
-        this.lookout = new LeaderProbe(cluster);
-        this.witness = WriteProbe.start(cluster, this::conditions);
+        this.leaderProbe = new LeaderProbe(cluster);
+        this.writeProbe = WriteProbe.start(cluster, this::conditions);
     }
 
     private List<NodeCondition> conditions() {
@@ -42,16 +42,16 @@ final class FaultInjector {
     }
 
     synchronized LabResponse status() {
-        boolean writable = witness.write();
-        LeaderProbe.View view = lookout.look(conditions());
-        return LabReport.status(conditions(), new LabSnapshot(view.leader(), view.shown(), writable, witness.writes()),
+        boolean writable = writeProbe.write();
+        LeaderProbe.View view = leaderProbe.probe(conditions());
+        return LabReport.status(conditions(), new LabSnapshot(view.leader(), view.statuses(), writable, writeProbe.writes()),
                 Instant.now());
     }
 
     /** Rejects a fault that this lab can never inject, whatever its current state. */
     synchronized void check(FaultAction fault) {
         List<LabNode> named = Stream.concat(fault.nodes().stream(), fault.others().stream())
-                .filter(word -> !isRole(word)).map(this::node).toList();
+                .filter(selector -> !isRole(selector)).map(this::node).toList();
         if (fault.kind() == FaultAction.Kind.CLOCK) {
             var _ = cluster.clock(nodes.getFirst().name());
         }
@@ -61,7 +61,7 @@ final class FaultInjector {
             try {
                 var _ = cluster.disk(cluster.managers().getFirst());
             } catch (LabFailure e) {
-                throw refusal(
+                throw rejection(
                         "disk-full needs root, who may mount a small disk for each manager: run 'mure lab start' and this with sudo");
             }
         }
@@ -69,119 +69,119 @@ final class FaultInjector {
 
     synchronized LabResponse apply(FaultAction fault) {
         check(fault);
-        List<LabNode> these = resolve(fault.nodes());
-        List<LabNode> those = resolve(fault.others());
-        if (fault.kind() == FaultAction.Kind.CLOCK || conditions().stream().anyMatch(node -> !node.clock().isZero())) {
+        List<LabNode> targets = resolve(fault.nodes());
+        List<LabNode> others = resolve(fault.others());
+        if (fault.kind() == FaultAction.Kind.CLOCK || conditions().stream().anyMatch(node -> !node.clockOffset().isZero())) {
             // Probe now, while the leader still has the clock with which it recorded its election.
-            var _ = lookout.look(conditions());
+            var _ = leaderProbe.probe(conditions());
         }
-        LabResponse answer = switch (fault.kind()) {
-            case KILL -> hurt(these, LabNode::kill, "Killed %s.");
-            case PAUSE -> hurt(these, node -> node.pause(fault.time()),
+        LabResponse response = switch (fault.kind()) {
+            case KILL -> applyToLive(targets, LabNode::kill, "Killed %s.");
+            case PAUSE -> applyToLive(targets, node -> node.pause(fault.time()),
                     "Paused %s " + (fault.time().isZero()
                             ? "until 'heal'."
-                            : "for " + GoDuration.print(fault.time()) + "."));
-            case DISK_FULL -> hurt(these, LabNode::fillDisk, "Filled the disk of %s.");
-            case CLOCK -> each(these, node -> node.setClock(fault.time()),
-                    "Set the clock of %s to " + LabReport.offset(fault.time()) + ".");
+                            : "for " + GoDuration.format(fault.time()) + "."));
+            case DISK_FULL -> applyToLive(targets, LabNode::fillDisk, "Filled the disk of %s.");
+            case CLOCK -> applyToEach(targets, node -> node.setClock(fault.time()),
+                    "Set the clock of %s to " + LabReport.formatOffset(fault.time()) + ".");
             case CUT ->
-                    cut(these, those.isEmpty() ? nodes.stream().filter(node -> !these.contains(node)).toList() : those);
+                    cut(targets, others.isEmpty() ? nodes.stream().filter(node -> !targets.contains(node)).toList() : others);
             case HEAL -> heal();
-            case RESTART -> restart(these.isEmpty() ? dead() : these);
+            case RESTART -> restart(targets.isEmpty() ? deadNodes() : targets);
         };
-        witness.attend();
-        return answer;
+        writeProbe.onFault();
+        return response;
     }
 
-    private LabResponse hurt(List<LabNode> these, Consumer<LabNode> action, String told) {
-        require(these, LabNode::isAlive, "is dead: 'mure lab restart' starts it");
-        return each(these, action, told);
+    private LabResponse applyToLive(List<LabNode> targets, Consumer<LabNode> action, String messageFormat) {
+        require(targets, LabNode::isAlive, "is dead: 'mure lab restart' starts it");
+        return applyToEach(targets, action, messageFormat);
     }
 
-    private LabResponse each(List<LabNode> these, Consumer<LabNode> action, String told) {
-        these.forEach(action);
-        return LabReport.done(told.formatted(String.join(",", names(these))), names(these), conditions());
+    private LabResponse applyToEach(List<LabNode> targets, Consumer<LabNode> action, String messageFormat) {
+        targets.forEach(action);
+        return LabReport.faultApplied(messageFormat.formatted(String.join(",", names(targets))), names(targets), conditions());
     }
 
-    private LabResponse cut(List<LabNode> these, List<LabNode> those) {
-        require(these, node -> !those.contains(node), "is on both sides of the cut");
-        if (those.isEmpty()) {
-            throw refusal("no node is left for the other side of the cut");
+    private LabResponse cut(List<LabNode> targets, List<LabNode> others) {
+        require(targets, node -> !others.contains(node), "is on both sides of the cut");
+        if (others.isEmpty()) {
+            throw rejection("no node is left for the other side of the cut");
         }
-        if (Stream.concat(these.stream(), those.stream()).noneMatch(node -> node.condition().manager())) {
-            throw refusal(
+        if (Stream.concat(targets.stream(), others.stream()).noneMatch(node -> node.condition().manager())) {
+            throw rejection(
                     "a cut needs a manager on one side: the agents of a lab share this machine's published ports");
         }
-        cluster.cut(names(these), names(those));
-        those.forEach(node -> node.wasCutFrom(names(these)));
-        return each(these, node -> node.wasCutFrom(names(those)),
-                "Cut %s from " + String.join(",", names(those)) + ".");
+        cluster.cut(names(targets), names(others));
+        others.forEach(node -> node.recordCutFrom(names(targets)));
+        return applyToEach(targets, node -> node.recordCutFrom(names(others)),
+                "Cut %s from " + String.join(",", names(others)) + ".");
     }
 
     private LabResponse heal() {
         cluster.heal();
-        return each(nodes, LabNode::heal,
-                dead().isEmpty() ? "Healed." : "Healed; 'mure lab restart' starts those that are dead.");
+        return applyToEach(nodes, LabNode::heal,
+                deadNodes().isEmpty() ? "Healed." : "Healed; 'mure lab restart' starts those that are dead.");
     }
 
-    private LabResponse restart(List<LabNode> these) {
-        require(these, node -> !node.condition().diskFull(),
+    private LabResponse restart(List<LabNode> targets) {
+        require(targets, node -> !node.condition().diskFull(),
                 "does not start on a full disk: 'mure lab heal' makes room");
-        return each(these, LabNode::restart, these.isEmpty() ? "Nobody is dead." : "Started %s again.");
+        return applyToEach(targets, LabNode::restart, targets.isEmpty() ? "Nobody is dead." : "Started %s again.");
     }
 
-    private List<LabNode> dead() {
+    private List<LabNode> deadNodes() {
         return nodes.stream().filter(node -> !node.isAlive()).toList();
     }
 
     /** Resolves node names and roles to nodes. Each occurrence of {@code follower} selects a different follower. */
-    private List<LabNode> resolve(List<String> words) {
-        String leader = words.stream().anyMatch(FaultInjector::isRole) ? leader() : "";
+    private List<LabNode> resolve(List<String> selectors) {
+        String leader = selectors.stream().anyMatch(FaultInjector::isRole) ? awaitLeader() : "";
         Set<String> names = new LinkedHashSet<>();
-        for (String word : words) {
-            names.add(switch (word) {
+        for (String selector : selectors) {
+            names.add(switch (selector) {
                 case FaultAction.LEADER -> leader;
                 case FaultAction.FOLLOWER -> conditions().stream()
-                        .filter(node -> node.manager() && node.life() == Life.RUNNING
+                        .filter(node -> node.manager() && node.runState() == RunState.RUNNING
                                 && !node.cutFrom().contains(leader))
                         .map(NodeCondition::name)
-                        .filter(name -> !name.equals(leader) && !names.contains(name) && !words.contains(name))
-                        .findFirst().orElseThrow(() -> refusal("too few managers follow " + leader));
-                default -> word;
+                        .filter(name -> !name.equals(leader) && !names.contains(name) && !selectors.contains(name))
+                        .findFirst().orElseThrow(() -> rejection("too few managers follow " + leader));
+                default -> selector;
             });
         }
         return names.stream().map(this::node).toList();
     }
 
-    private String leader() {
+    private String awaitLeader() {
         if (Expectation.candidates(conditions()).isEmpty()) {
-            throw refusal("nobody can lead now: name a node, or see 'mure lab status'");
+            throw rejection("nobody can lead now: name a node, or see 'mure lab status'");
         }
-        return Polling.untilPresent("a leader", ELECTION, () -> lookout.look(conditions()).leader()).name();
+        return Polling.untilPresent("a leader", ELECTION_TIMEOUT, () -> leaderProbe.probe(conditions()).leader()).name();
     }
 
-    private static boolean isRole(String word) {
-        return word.equals(FaultAction.LEADER) || word.equals(FaultAction.FOLLOWER);
+    private static boolean isRole(String selector) {
+        return selector.equals(FaultAction.LEADER) || selector.equals(FaultAction.FOLLOWER);
     }
 
     private LabNode node(String name) {
         return nodes.stream().filter(node -> node.name().equals(name)).findFirst()
-                .orElseThrow(() -> refusal("no node " + name + ": this lab has " + String.join(",", names(nodes))));
+                .orElseThrow(() -> rejection("no node " + name + ": this lab has " + String.join(",", names(nodes))));
     }
 
     private static List<String> names(List<LabNode> nodes) {
         return nodes.stream().map(LabNode::name).toList();
     }
 
-    private static void require(List<LabNode> nodes, Predicate<LabNode> condition, String otherwise) {
+    private static void require(List<LabNode> nodes, Predicate<LabNode> condition, String problem) {
         for (LabNode node : nodes) {
             if (!condition.test(node)) {
-                throw refusal(node.name() + " " + otherwise);
+                throw rejection(node.name() + " " + problem);
             }
         }
     }
 
-    private static CommandException refusal(String line) {
-        return new CommandException(ExitCode.FAILURE, line);
+    private static CommandException rejection(String message) {
+        return new CommandException(ExitCode.FAILURE, message);
     }
 }

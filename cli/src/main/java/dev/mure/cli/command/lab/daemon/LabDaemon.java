@@ -29,13 +29,13 @@ public final class LabDaemon {
     public static final String STOP = "stop";
 
     private final LocalCluster cluster;
-    private final FaultInjector experiment;
+    private final FaultInjector injector;
     private final LabResponse welcome;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
     private LabDaemon(LocalCluster cluster) {
         this.cluster = cluster;
-        this.experiment = new FaultInjector(cluster);
+        this.injector = new FaultInjector(cluster);
         this.welcome = LabReport.welcome(cluster);
     }
 
@@ -47,14 +47,14 @@ public final class LabDaemon {
      *
      * @param onReady receives the details needed to connect to the cluster
      */
-    public static void keep(Setup setup, InterruptHooks interrupts, Consumer<LabResponse> ready)
+    public static void run(Setup setup, InterruptHooks interrupts, Consumer<LabResponse> onReady)
             throws IOException, InterruptedException {
         try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
-                InterruptHooks.Registration _ = interrupts.before(directory::close);
-                ServerSocketChannel door = new LabSocket(directory.path()).listen()) {
-            LabDaemon keeper = start(setup, directory, door);
-            ready.accept(keeper.welcome);
-            keeper.stopped.await();
+                InterruptHooks.Registration _ = interrupts.register(directory::close);
+                ServerSocketChannel listener = new LabSocket(directory.path()).listen()) {
+            LabDaemon daemon = start(setup, directory, listener);
+            onReady.accept(daemon.welcome);
+            daemon.stopped.await();
         }
     }
 
@@ -62,13 +62,13 @@ public final class LabDaemon {
      * Runs a lab for the duration of one action. If the action fails, the lab's files are retained, because the logs
      * show the cause.
      */
-    public static void keepDuring(Setup setup, InterruptHooks interrupts, Runnable work) throws IOException {
+    public static void runDuring(Setup setup, InterruptHooks interrupts, Runnable action) throws IOException {
         try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
-                InterruptHooks.Registration _ = interrupts.before(directory::close);
-                ServerSocketChannel door = new LabSocket(directory.path()).listen();
-                LocalCluster cluster = start(setup, directory, door).cluster) {
+                InterruptHooks.Registration _ = interrupts.register(directory::close);
+                ServerSocketChannel listener = new LabSocket(directory.path()).listen();
+                LocalCluster cluster = start(setup, directory, listener).cluster) {
             try {
-                work.run();
+                action.run();
                 // Terminate instead of killing: a JVM writes its AOT cache only on an orderly exit.
                 cluster.terminate();
             } catch (CommandException | LabFailure e) {
@@ -81,41 +81,41 @@ public final class LabDaemon {
         }
     }
 
-    private static LabDaemon start(Setup setup, ClusterFolder directory, ServerSocketChannel door) {
+    private static LabDaemon start(Setup setup, ClusterFolder directory, ServerSocketChannel listener) {
         // Check only after listening, so that at least one of two concurrent starts sees the other.
         if (LabSocket.find(setup.name()).size() > 1) {
             throw new CommandException(ExitCode.FAILURE,
                     "the lab '" + setup.name() + "' runs already: end it with 'mure lab stop --name "
                             + setup.name() + "', or give this one another --name");
         }
-        LabDaemon keeper = new LabDaemon(Lab.start(setup.managers(), setup.agents(), setup.distribution(), directory));
-        Thread.ofVirtual().start(() -> keeper.serve(door));
-        return keeper;
+        LabDaemon daemon = new LabDaemon(Lab.start(setup.managers(), setup.agents(), setup.distribution(), directory));
+        Thread.ofVirtual().start(() -> daemon.serve(listener));
+        return daemon;
     }
 
-    private void serve(ServerSocketChannel door) {
+    private void serve(ServerSocketChannel listener) {
         try {
             while (true) {
-                SocketChannel connection = door.accept();
+                SocketChannel connection = listener.accept();
                 // The JVM waits for non-daemon threads, so the client that stopped the lab still gets its response.
-                Thread.ofPlatform().daemon(false).start(() -> LabSocket.answer(connection, this::obey));
+                Thread.ofPlatform().daemon(false).start(() -> LabSocket.serve(connection, this::handle));
             }
         } catch (IOException e) {
             stopped.countDown();
         }
     }
 
-    private LabResponse obey(List<String> order) {
-        return switch (order.getFirst()) {
+    private LabResponse handle(List<String> request) {
+        return switch (request.getFirst()) {
             case WELCOME -> welcome;
             case HOSTS -> LabResponse.of(cluster.hosts(), new TemplateObject());
-            case STATUS -> experiment.status();
+            case STATUS -> injector.status();
             case CHECK -> {
-                experiment.check(FaultAction.parse(order.subList(1, order.size())));
+                injector.check(FaultAction.parse(request.subList(1, request.size())));
                 yield LabResponse.of("", new TemplateObject());
             }
             case STOP -> stop();
-            default -> experiment.apply(FaultAction.parse(order));
+            default -> injector.apply(FaultAction.parse(request));
         };
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.command.lab.fault.NodeCondition;
-import dev.mure.cli.command.lab.fault.NodeCondition.Life;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureProcess;
 import java.time.Duration;
@@ -16,12 +16,12 @@ final class LabNode {
     private final LocalCluster cluster;
     private final MureProcess process;
     private final Set<String> cutFrom = new TreeSet<>();
-    private Duration clock = Duration.ZERO;
+    private Duration clockOffset = Duration.ZERO;
     private boolean diskFull;
     /** The state to report if the process is not alive. */
-    private Life end = Life.CRASHED;
+    private RunState exitState = RunState.CRASHED;
     private boolean paused;
-    private int pauses;
+    private int pauseCount;
 
     LabNode(LocalCluster cluster, MureProcess process) {
         this.cluster = cluster;
@@ -37,21 +37,21 @@ final class LabNode {
     }
 
     synchronized NodeCondition condition() {
-        Life living = paused ? Life.PAUSED : Life.RUNNING;
-        return new NodeCondition(name(), !cluster.agents().contains(process), isAlive() ? living : end,
-                new TreeSet<>(cutFrom), clock, diskFull);
+        RunState liveState = paused ? RunState.PAUSED : RunState.RUNNING;
+        return new NodeCondition(name(), !cluster.agents().contains(process), isAlive() ? liveState : exitState,
+                new TreeSet<>(cutFrom), clockOffset, diskFull);
     }
 
     synchronized void kill() {
         process.kill();
-        end = Life.KILLED;
+        exitState = RunState.KILLED;
         paused = false;
     }
 
     synchronized void restart() {
         kill();
         process.start();
-        end = Life.CRASHED;
+        exitState = RunState.CRASHED;
     }
 
     /**
@@ -59,43 +59,43 @@ final class LabNode {
      *
      * @param duration zero to pause indefinitely
      */
-    synchronized void pause(Duration time) {
+    synchronized void pause(Duration duration) {
         process.pause();
         paused = true;
-        int pause = ++pauses;
-        if (!time.isZero()) {
-            CompletableFuture.delayedExecutor(time.toNanos(), TimeUnit.NANOSECONDS).execute(() -> resume(pause));
+        int pauseNumber = ++pauseCount;
+        if (!duration.isZero()) {
+            CompletableFuture.delayedExecutor(duration.toNanos(), TimeUnit.NANOSECONDS).execute(() -> resume(pauseNumber));
         }
     }
 
     /** Resumes the process, unless a later pause has superseded the given one. */
-    private synchronized void resume(int pause) {
-        if (paused && pause == pauses && isAlive()) {
+    private synchronized void resume(int pauseNumber) {
+        if (paused && pauseNumber == pauseCount && isAlive()) {
             process.resume();
             paused = false;
         }
     }
 
-    synchronized void wasCutFrom(List<String> others) {
+    synchronized void recordCutFrom(List<String> others) {
         cutFrom.addAll(others);
     }
 
     synchronized void setClock(Duration offset) {
         cluster.clock(name()).step(offset);
-        clock = offset;
+        clockOffset = offset;
     }
 
     synchronized void fillDisk() {
         cluster.disk(cluster.manager(name())).fill();
         diskFull = true;
-        end = Life.ENDED;
+        exitState = RunState.ENDED;
     }
 
     /** Clears this node's faults; called after the cluster has been healed. */
     synchronized void heal() {
-        resume(pauses);
+        resume(pauseCount);
         cutFrom.clear();
-        clock = Duration.ZERO;
+        clockOffset = Duration.ZERO;
         diskFull = false;
     }
 }

@@ -50,69 +50,69 @@ public final class LabReport {
      *
      * @param wasRunning true if a lab was running
      */
-    public static LabResponse stopped(boolean ran) {
-        return LabResponse.of(ran ? "The lab is stopped and removed.\n" : "No such lab runs.\n",
-                new TemplateObject().put("stopped", ran));
+    public static LabResponse stopped(boolean wasRunning) {
+        return LabResponse.of(wasRunning ? "The lab is stopped and removed.\n" : "No such lab runs.\n",
+                new TemplateObject().put("stopped", wasRunning));
     }
 
-    static LabResponse done(String what, List<String> names, List<NodeCondition> nodes) {
+    static LabResponse faultApplied(String message, List<String> names, List<NodeCondition> nodes) {
         List<String> expected = Expectation.of(nodes).stream().map(Expectation::text).toList();
-        return LabResponse.of(what + " You should see:\n  " + String.join("\n  ", expected) + "\n",
-                new TemplateObject().put("done", what).put("nodes", names).put("expected", expected));
+        return LabResponse.of(message + " You should see:\n  " + String.join("\n  ", expected) + "\n",
+                new TemplateObject().put("done", message).put("nodes", names).put("expected", expected));
     }
 
-    static LabResponse status(List<NodeCondition> nodes, LabSnapshot sight, Instant now) {
+    static LabResponse status(List<NodeCondition> nodes, LabSnapshot snapshot, Instant now) {
         Table table = new Table().row("NODE", "PROCESS", "SHOWN AS", "FAULTS");
-        nodes.forEach(node -> table.row(node.name(), word(node.life()), shown(node, sight), faults(node)));
-        Table seen = new Table().row("SEEN", "EXPECTED");
+        nodes.forEach(node -> table.row(node.name(), lowerCaseName(node.runState()), reportedStatus(node, snapshot), formatFaults(node)));
+        Table expectationTable = new Table().row("SEEN", "EXPECTED");
         List<Expectation> expected = Expectation.of(nodes);
-        expected.forEach(one -> seen.row(one.seenIn().test(sight) ? "yes" : "no", one.text()));
-        String unseen = expected.stream().filter(one -> !one.seenIn().test(sight)).map(Expectation::text).findFirst()
+        expected.forEach(item -> expectationTable.row(item.condition().test(snapshot) ? "yes" : "no", item.text()));
+        String unmetExpectation = expected.stream().filter(item -> !item.condition().test(snapshot)).map(Expectation::text).findFirst()
                 .orElse("");
-        return new LabResponse(summary(sight, now) + "\n" + table.print() + "\n" + seen.print(),
-                JsonTreeWriter.compact(document(nodes, sight, expected).put("asExpected", unseen.isEmpty())) + "\n", unseen);
+        return new LabResponse(summary(snapshot, now) + "\n" + table.print() + "\n" + expectationTable.print(),
+                JsonTreeWriter.compact(document(nodes, snapshot, expected).put("asExpected", unmetExpectation.isEmpty())) + "\n", unmetExpectation);
     }
 
-    private static String summary(LabSnapshot sight, Instant now) {
-        LabSnapshot.Writes writes = sight.writes();
-        String leader = sight.leader().map(one -> one.name() + " for "
-                + HumanDuration.print(Duration.between(one.since(), now)).toLowerCase(Locale.ROOT) + ", term "
-                + one.term()).orElse("none");
+    private static String summary(LabSnapshot snapshot, Instant now) {
+        LabSnapshot.Writes writes = snapshot.writes();
+        String leader = snapshot.leader().map(item -> item.name() + " for "
+                + HumanDuration.print(Duration.between(item.since(), now)).toLowerCase(Locale.ROOT) + ", term "
+                + item.term()).orElse("none");
         return "Leader:  " + leader + "\nWrites:  " + writes.acknowledged() + " acknowledged, " + writes.lost()
                 + " lost; longest wait since the last fault "
-                + GoDuration.print(writes.longestWait().truncatedTo(ChronoUnit.MILLIS)) + "\n";
+                + GoDuration.format(writes.longestWait().truncatedTo(ChronoUnit.MILLIS)) + "\n";
     }
 
-    private static TemplateObject document(List<NodeCondition> nodes, LabSnapshot sight, List<Expectation> expected) {
+    private static TemplateObject document(List<NodeCondition> nodes, LabSnapshot snapshot, List<Expectation> expected) {
         return new TemplateObject()
-                .put("leader", sight.leader().map(leader -> new TemplateObject().put("name", leader.name())
+                .put("leader", snapshot.leader().map(leader -> new TemplateObject().put("name", leader.name())
                         .put("term", leader.term()).put("since", leader.since().toString())).orElse(null))
                 .put("writes",
-                        new TemplateObject().put("acknowledged", sight.writes().acknowledged())
-                                .put("lost", sight.writes().lost())
-                                .put("longestWaitMillis", sight.writes().longestWait().toMillis()))
+                        new TemplateObject().put("acknowledged", snapshot.writes().acknowledged())
+                                .put("lost", snapshot.writes().lost())
+                                .put("longestWaitMillis", snapshot.writes().longestWait().toMillis()))
                 .put("nodes",
                         nodes.stream()
-                                .map(node -> new TemplateObject().put("name", node.name()).put("process", word(node.life()))
-                                        .put("shownAs", shown(node, sight)).put("cutFrom", List.copyOf(node.cutFrom()))
-                                        .put("clockSeconds", node.clock().toSeconds()).put("diskFull", node.diskFull()))
+                                .map(node -> new TemplateObject().put("name", node.name()).put("process", lowerCaseName(node.runState()))
+                                        .put("shownAs", reportedStatus(node, snapshot)).put("cutFrom", List.copyOf(node.cutFrom()))
+                                        .put("clockSeconds", node.clockOffset().toSeconds()).put("diskFull", node.diskFull()))
                                 .toList())
                 .put("expected", expected.stream()
-                        .map(one -> new TemplateObject().put("text", one.text()).put("seen", one.seenIn().test(sight)))
+                        .map(item -> new TemplateObject().put("text", item.text()).put("seen", item.condition().test(snapshot)))
                         .toList());
     }
 
-    private static String shown(NodeCondition node, LabSnapshot sight) {
-        return Optional.ofNullable(sight.shown().get(node.name())).map(LabReport::word).orElse("unknown");
+    private static String reportedStatus(NodeCondition node, LabSnapshot snapshot) {
+        return Optional.ofNullable(snapshot.statuses().get(node.name())).map(LabReport::lowerCaseName).orElse("unknown");
     }
 
-    private static String faults(NodeCondition node) {
+    private static String formatFaults(NodeCondition node) {
         StringJoiner faults = new StringJoiner("; ");
         if (!node.cutFrom().isEmpty()) {
             faults.add("cut from " + String.join(",", node.cutFrom()));
         }
-        if (!node.clock().isZero()) {
-            faults.add("clock " + offset(node.clock()));
+        if (!node.clockOffset().isZero()) {
+            faults.add("clock " + formatOffset(node.clockOffset()));
         }
         if (node.diskFull()) {
             faults.add("disk full");
@@ -120,11 +120,11 @@ public final class LabReport {
         return faults.toString();
     }
 
-    static String offset(Duration offset) {
-        return (offset.isNegative() ? "" : "+") + GoDuration.print(offset);
+    static String formatOffset(Duration offset) {
+        return (offset.isNegative() ? "" : "+") + GoDuration.format(offset);
     }
 
-    private static String word(Enum<?> value) {
+    private static String lowerCaseName(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
 }

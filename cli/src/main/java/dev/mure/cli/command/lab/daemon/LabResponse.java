@@ -8,7 +8,7 @@ import dev.mure.node.template.JsonTreeWriter;
  *
  * @param unmetExpectation the first expectation that is not met; empty if all are met
  */
-public record LabResponse(String text, String json, String unseen) {
+public record LabResponse(String text, String json, String unmetExpectation) {
     static LabResponse of(String text, TemplateObject document) {
         return new LabResponse(text, JsonTreeWriter.compact(document) + "\n", "");
     }

@@ -51,7 +51,7 @@ public record LabSocket(Path directory) {
                 Files.newDirectoryStream(ClusterFolder.PARENT.toRealPath(), prefix(lab) + "*")) {
             for (Path directory : directories) {
                 LabSocket socket = new LabSocket(directory);
-                if (socket.isOwn() && socket.answersOrIsSwept()) {
+                if (socket.isOwnedByCurrentUser() && socket.probeOrCleanUp()) {
                     found.add(socket);
                 }
             }
@@ -62,7 +62,7 @@ public record LabSocket(Path directory) {
         return found;
     }
 
-    private boolean isOwn() throws IOException {
+    private boolean isOwnedByCurrentUser() throws IOException {
         try {
             return Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
                     && Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(Path.of("/proc/self")));
@@ -71,7 +71,7 @@ public record LabSocket(Path directory) {
         }
     }
 
-    private boolean answersOrIsSwept() throws IOException {
+    private boolean probeOrCleanUp() throws IOException {
         try (SocketChannel _ = SocketChannel.open(address())) {
             return true;
         } catch (ConnectException e) {
@@ -92,11 +92,11 @@ public record LabSocket(Path directory) {
      * abandoned one.
      */
     ServerSocketChannel listen() throws IOException {
-        Path early = directory.resolve("new.sock");
-        ServerSocketChannel door =
-                ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(early));
-        Files.move(early, address().getPath());
-        return door;
+        Path temporary = directory.resolve("new.sock");
+        ServerSocketChannel listener =
+                ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(temporary));
+        Files.move(temporary, address().getPath());
+        return listener;
     }
 
     /**
@@ -104,14 +104,14 @@ public record LabSocket(Path directory) {
      *
      * @throws CommandException if the daemon rejects the request or does not respond
      */
-    public LabResponse ask(List<String> order) {
-        FutureTask<LabResponse> exchange = new FutureTask<>(() -> exchange(order));
+    public LabResponse send(List<String> request) {
+        FutureTask<LabResponse> exchange = new FutureTask<>(() -> exchange(request));
         Thread.ofPlatform().daemon().start(exchange);
         try {
             return exchange.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw e.getCause() instanceof CommandException refusal
-                    ? refusal
+            throw e.getCause() instanceof CommandException rejection
+                    ? rejection
                     : new CommandException(ExitCode.OUTCOME_UNKNOWN, "the lab in " + directory + " did not answer");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -119,9 +119,9 @@ public record LabSocket(Path directory) {
         }
     }
 
-    private LabResponse exchange(List<String> order) throws IOException {
+    private LabResponse exchange(List<String> request) throws IOException {
         try (SocketChannel connection = SocketChannel.open(address())) {
-            new DataOutputStream(Channels.newOutputStream(connection)).writeUTF(String.join(" ", order));
+            new DataOutputStream(Channels.newOutputStream(connection)).writeUTF(String.join(" ", request));
             DataInputStream in = new DataInputStream(Channels.newInputStream(connection));
             if (!in.readBoolean()) {
                 throw new CommandException(ExitCode.FAILURE, in.readUTF());
@@ -131,16 +131,16 @@ public record LabSocket(Path directory) {
     }
 
     /** Serves one connection: the server side of {@link #send}. */
-    static void answer(SocketChannel connection, Function<List<String>, LabResponse> keeper) {
+    static void serve(SocketChannel connection, Function<List<String>, LabResponse> handler) {
         try (connection) {
-            String order = new DataInputStream(Channels.newInputStream(connection)).readUTF();
+            String request = new DataInputStream(Channels.newInputStream(connection)).readUTF();
             DataOutputStream out = new DataOutputStream(Channels.newOutputStream(connection));
             try {
-                LabResponse answer = keeper.apply(List.of(order.split(" ")));
+                LabResponse response = handler.apply(List.of(request.split(" ")));
                 out.writeBoolean(true);
-                out.writeUTF(answer.text());
-                out.writeUTF(answer.json());
-                out.writeUTF(answer.unseen());
+                out.writeUTF(response.text());
+                out.writeUTF(response.json());
+                out.writeUTF(response.unmetExpectation());
             } catch (RuntimeException | LabFailure e) {
                 out.writeBoolean(false);
                 out.writeUTF(LabFailure.line(e));

@@ -1,10 +1,10 @@
 package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.command.lab.fault.NodeCondition;
-import dev.mure.cli.command.lab.fault.NodeCondition.Life;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.command.lab.fault.LabSnapshot.Leader;
-import dev.mure.cli.command.lab.fault.LabSnapshot.Shown;
+import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.control.ControlException;
 import dev.mure.lab.control.ManagerDoor;
@@ -27,55 +27,55 @@ import java.util.Optional;
  * not be leading.
  */
 final class LeaderProbe {
-    private static final Duration LIMIT = Duration.ofSeconds(2);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
     /** The part of a {@link LabSnapshot} that the cluster itself reports. */
-    record View(Optional<Leader> leader, Map<String, Shown> shown) {}
+    record View(Optional<Leader> leader, Map<String, ReportedStatus> statuses) {}
 
     private final LocalCluster cluster;
-    private Optional<Leader> last = Optional.empty();
+    private Optional<Leader> lastLeader = Optional.empty();
 
     LeaderProbe(LocalCluster cluster) {
         this.cluster = cluster;
     }
 
-    View look(List<NodeCondition> nodes) {
-        return nodes.stream().filter(node -> node.manager() && node.life() == Life.RUNNING)
-                .flatMap(manager -> ifLeading(manager).stream()).findFirst()
+    View probe(List<NodeCondition> nodes) {
+        return nodes.stream().filter(node -> node.manager() && node.runState() == RunState.RUNNING)
+                .flatMap(manager -> viewIfLeader(manager).stream()).findFirst()
                 .orElse(new View(Optional.empty(), Map.of()));
     }
 
-    private Optional<View> ifLeading(NodeCondition manager) {
-        ManagerDoor door = cluster.manager(manager.name()).door();
+    private Optional<View> viewIfLeader(NodeCondition manager) {
+        ManagerDoor api = cluster.manager(manager.name()).door();
         try {
-            GetSwarmStatusResponse own =
-                    door.call("GetSwarmStatus", GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
-                            GetSwarmStatusResponse.parser(), LIMIT);
-            if (!own.hasLeaderSince()) {
+            GetSwarmStatusResponse status =
+                    api.call("GetSwarmStatus", GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
+                            GetSwarmStatusResponse.parser(), CALL_TIMEOUT);
+            if (!status.hasLeaderSince()) {
                 return Optional.empty();
             }
             // A linearizable read, which needs a quorum.
             List<NodeView> nodes =
-                    door.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), LIMIT)
+                    api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), CALL_TIMEOUT)
                             .getNodesList();
             if (nodes.stream().noneMatch(node -> node.getSelf() && node.getLeader())) {
                 return Optional.empty();
             }
-            Instant since = Instant.ofEpochSecond(own.getLeaderSince().getSeconds()).minus(manager.clock());
-            last = last.filter(known -> known.term() == own.getTerm())
-                    .or(() -> Optional.of(new Leader(manager.name(), own.getTerm(), since)));
-            Map<String, Shown> shown = new HashMap<>();
-            nodes.forEach(node -> shown.put(node.getNode().getName(), shown(node)));
-            return Optional.of(new View(last, shown));
+            Instant since = Instant.ofEpochSecond(status.getLeaderSince().getSeconds()).minus(manager.clockOffset());
+            lastLeader = lastLeader.filter(cached -> cached.term() == status.getTerm())
+                    .or(() -> Optional.of(new Leader(manager.name(), status.getTerm(), since)));
+            Map<String, ReportedStatus> statuses = new HashMap<>();
+            nodes.forEach(node -> statuses.put(node.getNode().getName(), statusOf(node)));
+            return Optional.of(new View(lastLeader, statuses));
         } catch (IOException | ControlException e) {
             return Optional.empty();
         }
     }
 
-    private static Shown shown(NodeView node) {
+    private static ReportedStatus statusOf(NodeView node) {
         if (node.getNode().hasManager()) {
-            return node.getReachable() ? Shown.REACHABLE : Shown.UNREACHABLE;
+            return node.getReachable() ? ReportedStatus.REACHABLE : ReportedStatus.UNREACHABLE;
         }
-        return node.getNode().getState() == NodeState.NODE_STATE_READY ? Shown.READY : Shown.DOWN;
+        return node.getNode().getState() == NodeState.NODE_STATE_READY ? ReportedStatus.READY : ReportedStatus.DOWN;
     }
 }

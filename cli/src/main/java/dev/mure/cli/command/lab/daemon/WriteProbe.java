@@ -38,21 +38,21 @@ final class WriteProbe {
     private static final String LABEL = "lab.writes";
     private static final String BALLAST = "lab-ballast";
     private static final int BALLAST_BYTES = 400_000;
-    private static final Duration LIMIT = Duration.ofSeconds(2);
-    private static final Duration PACE = Duration.ofMillis(100);
-    private static final Duration ATTENTION = Duration.ofSeconds(5);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration WRITE_INTERVAL = Duration.ofMillis(100);
+    private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
     private final LocalCluster cluster;
     private final Supplier<List<NodeCondition>> nodes;
-    private final WriteLedger tally = new WriteLedger();
+    private final WriteLedger ledger = new WriteLedger();
     /** Held for an entire write, unlike this object's monitor, which is held only briefly. */
-    private final Object writing = new Object();
-    private int turn;
-    private boolean ballastMayBeThere;
+    private final Object writeLock = new Object();
+    private int managerIndex;
+    private boolean ballastMayExist;
 
-    private Deadline attention = Deadline.in(Duration.ZERO);
+    private Deadline activeUntil = Deadline.after(Duration.ZERO);
     private OptionalLong waitingSince = OptionalLong.empty();
-    private long longestWait;
+    private long longestWaitNanos;
 
     private WriteProbe(LocalCluster cluster, Supplier<List<NodeCondition>> nodes) {
         this.cluster = cluster;
@@ -60,41 +60,41 @@ final class WriteProbe {
     }
 
     static WriteProbe start(LocalCluster cluster, Supplier<List<NodeCondition>> nodes) {
-        WriteProbe witness = new WriteProbe(cluster, nodes);
+        WriteProbe probe = new WriteProbe(cluster, nodes);
         // A cluster accepts its first config only while all managers are reachable.
-        Polling.until("the first write", LocalCluster.SETTLE_LIMIT, () -> witness.write(1));
-        Thread.ofPlatform().daemon().name("mure-witness").start(witness::run);
-        return witness;
+        Polling.until("the first write", LocalCluster.SETTLE_LIMIT, () -> probe.write(1));
+        Thread.ofPlatform().daemon().name("mure-witness").start(probe::run);
+        return probe;
     }
 
     private void run() {
         while (true) {
-            List<NodeCondition> now = nodes.get();
+            List<NodeCondition> conditions = nodes.get();
             // The Raft log preallocates space, so an idle cluster would not notice a full disk for hours.
-            if (now.stream().anyMatch(node -> Expectation.writesToFullDisk(node, now))) {
+            if (conditions.stream().anyMatch(node -> Expectation.writesToFullDisk(node, conditions))) {
                 write(BALLAST_BYTES);
-            } else if (attends()) {
+            } else if (isActive()) {
                 write();
             }
-            TimeSource.SYSTEM.pause(PACE);
+            TimeSource.SYSTEM.sleep(WRITE_INTERVAL);
         }
     }
 
     /** Starts a period of writes and resets the longest wait; called right after each fault. */
-    synchronized void attend() {
-        attention = Deadline.in(ATTENTION);
-        longestWait = 0;
+    synchronized void onFault() {
+        activeUntil = Deadline.after(ACTIVE_PERIOD);
+        longestWaitNanos = 0;
     }
 
-    private synchronized boolean attends() {
-        return !attention.isOver() || waitingSince.isPresent();
+    private synchronized boolean isActive() {
+        return !activeUntil.isExpired() || waitingSince.isPresent();
     }
 
     synchronized LabSnapshot.Writes writes() {
-        return tally.writes(Duration.ofNanos(Math.max(longestWait, waited())));
+        return ledger.writes(Duration.ofNanos(Math.max(longestWaitNanos, currentWaitNanos())));
     }
 
-    private synchronized long waited() {
+    private synchronized long currentWaitNanos() {
         return waitingSince.isPresent() ? System.nanoTime() - waitingSince.getAsLong() : 0;
     }
 
@@ -104,23 +104,23 @@ final class WriteProbe {
     }
 
     private boolean write(int ballastBytes) {
-        synchronized (writing) {
-            begun();
+        synchronized (writeLock) {
+            recordAttempt();
             try {
-                ManagerDoor door = door();
-                removeBallast(door);
+                ManagerDoor api = selectManager();
+                removeBallast(api);
                 if (ballastBytes > 0) {
-                    ballastMayBeThere = true;
-                    door.call("CreateFile",
+                    ballastMayExist = true;
+                    api.call("CreateFile",
                             CreateFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG).setName(BALLAST)
                                     .setData(ByteString.copyFrom(new byte[ballastBytes])).build(),
-                            CreateFileResponse.parser(), LIMIT);
-                    removeBallast(door);
+                            CreateFileResponse.parser(), CALL_TIMEOUT);
+                    removeBallast(api);
                 }
-                count(door);
+                incrementCounter(api);
                 return true;
             } catch (IOException | ControlException e) {
-                turn++;
+                managerIndex++;
                 return false;
             }
         }
@@ -130,57 +130,57 @@ final class WriteProbe {
      * Returns the API of a manager that should respond. If none should, rotates through all managers to verify that
      * none does.
      */
-    private ManagerDoor door() {
-        List<ManagerNode> able =
+    private ManagerDoor selectManager() {
+        List<ManagerNode> candidates =
                 Expectation.candidates(nodes.get()).stream().map(node -> cluster.manager(node.name())).toList();
-        List<ManagerNode> asked = able.isEmpty() ? cluster.managers() : able;
-        return asked.get(Math.floorMod(turn, asked.size())).door();
+        List<ManagerNode> targets = candidates.isEmpty() ? cluster.managers() : candidates;
+        return targets.get(Math.floorMod(managerIndex, targets.size())).door();
     }
 
-    private void count(ManagerDoor door) throws IOException {
+    private void incrementCounter(ManagerDoor api) throws IOException {
         String first = cluster.managers().getFirst().name();
-        Node node = door.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), LIMIT)
-                .getNodesList().stream().map(NodeView::getNode).filter(one -> one.getName().equals(first)).findFirst()
+        Node node = api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), CALL_TIMEOUT)
+                .getNodesList().stream().map(NodeView::getNode).filter(candidate -> candidate.getName().equals(first)).findFirst()
                 .orElseThrow(() -> new IOException(first + " was removed"));
         long value = node.getLabelsList().stream()
                 .filter(label -> label.getKey().equals(LABEL) && label.getValue().matches("[0-9]{1,18}"))
                 .mapToLong(label -> Long.parseLong(label.getValue())).sum();
-        read(value);
+        recordRead(value);
         // Send the version, so that an abandoned write that arrives late cannot set the counter back.
-        door.call("UpdateNode",
+        api.call("UpdateNode",
                 UpdateNodeRequest.newBuilder().setNode(node.getId()).setSpecVersion(node.getSpecVersion())
                         .addAddLabels(Label.newBuilder().setKey(LABEL).setValue(Long.toString(value + 1))).build(),
-                UpdateNodeResponse.parser(), LIMIT);
-        acknowledged(value + 1);
+                UpdateNodeResponse.parser(), CALL_TIMEOUT);
+        recordAcknowledgement(value + 1);
     }
 
-    private void removeBallast(ManagerDoor door) throws IOException {
-        if (!ballastMayBeThere) {
+    private void removeBallast(ManagerDoor api) throws IOException {
+        if (!ballastMayExist) {
             return;
         }
         try {
-            door.call("RemoveFile",
+            api.call("RemoveFile",
                     RemoveFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG).setFile(BALLAST).build(),
-                    RemoveFileResponse.parser(), LIMIT);
+                    RemoveFileResponse.parser(), CALL_TIMEOUT);
         } catch (ControlException e) {
             if (e.passes()) {
                 throw e;
             }
         }
-        ballastMayBeThere = false;
+        ballastMayExist = false;
     }
 
-    private synchronized void begun() {
+    private synchronized void recordAttempt() {
         waitingSince = OptionalLong.of(waitingSince.orElseGet(System::nanoTime));
     }
 
-    private synchronized void read(long value) {
-        tally.read(value);
+    private synchronized void recordRead(long value) {
+        ledger.recordRead(value);
     }
 
-    private synchronized void acknowledged(long value) {
-        tally.acknowledged(value);
-        longestWait = Math.max(longestWait, waited());
+    private synchronized void recordAcknowledgement(long value) {
+        ledger.recordAcknowledgement(value);
+        longestWaitNanos = Math.max(longestWaitNanos, currentWaitNanos());
         waitingSince = OptionalLong.empty();
     }
 }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.lab.fault;
 
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.UsageErrors;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.template.GoDuration;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
     public static final String FOLLOWER = "follower";
 
     private static final Pattern NODE = Pattern.compile(LEADER + "|" + FOLLOWER + "|[ma][1-9][0-9]?");
-    private static final Duration FURTHEST = Duration.ofDays(3650);
+    private static final Duration MAX_CLOCK_OFFSET = Duration.ofDays(3650);
 
     /** The kinds of action, one per command. */
     public enum Kind {
@@ -42,7 +42,7 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
             this.description = description;
         }
 
-        public static Optional<Kind> named(String verb) {
+        public static Optional<Kind> fromVerb(String verb) {
             return Stream.of(values()).filter(kind -> kind.verb().equals(verb)).findFirst();
         }
 
@@ -60,32 +60,32 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
     }
 
     /** Parses a verb and its arguments. */
-    public static FaultAction parse(List<String> words) {
-        Kind kind = Kind.named(words.getFirst())
-                .orElseThrow(() -> new UsageErrors("unknown command '" + words.getFirst() + "'"));
-        int count = words.size() - 1;
-        boolean fits = switch (kind) {
+    public static FaultAction parse(List<String> tokens) {
+        Kind kind = Kind.fromVerb(tokens.getFirst())
+                .orElseThrow(() -> new CliUsageException("unknown command '" + tokens.getFirst() + "'"));
+        int count = tokens.size() - 1;
+        boolean validArguments = switch (kind) {
             case KILL, DISK_FULL -> count == 1;
             case PAUSE -> count == 1 || count == 2;
-            case CUT -> count == 1 || (count == 3 && words.get(2).equals("from"));
+            case CUT -> count == 1 || (count == 3 && tokens.get(2).equals("from"));
             case CLOCK -> count == 2;
             case HEAL -> count == 0;
             case RESTART -> count <= 1;
         };
-        if (!fits) {
-            throw new UsageErrors(kind == Kind.HEAL
+        if (!validArguments) {
+            throw new CliUsageException(kind == Kind.HEAL
                     ? "'heal' takes no arguments"
                     : "expected '" + kind.verb() + " " + kind.synopsis + "', with commas between several nodes");
         }
         Duration time = Duration.ZERO;
         if (count == 2) {
-            time = kind == Kind.CLOCK ? offset(words.get(2)) : pause(words.get(2));
+            time = kind == Kind.CLOCK ? parseOffset(tokens.get(2)) : parsePause(tokens.get(2));
         }
-        return new FaultAction(kind, count > 0 ? nodes(words.get(1)) : List.of(),
-                count == 3 ? nodes(words.get(3)) : List.of(), time);
+        return new FaultAction(kind, count > 0 ? parseNodes(tokens.get(1)) : List.of(),
+                count == 3 ? parseNodes(tokens.get(3)) : List.of(), time);
     }
 
-    private static List<String> nodes(String text) {
+    private static List<String> parseNodes(String text) {
         List<String> nodes = List.of(text.split(",", -1));
         if (!nodes.stream().allMatch(NODE.asMatchPredicate())) {
             throw Flags.invalid("the nodes", text, "leader, follower or names such as m1,a2");
@@ -93,20 +93,20 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
         return nodes;
     }
 
-    private static Duration pause(String text) {
-        return duration(text).filter(Duration::isPositive)
+    private static Duration parsePause(String text) {
+        return parseDuration(text).filter(Duration::isPositive)
                 .orElseThrow(() -> Flags.invalid("the pause", text, GoDuration.EXPECTED));
     }
 
-    private static Duration offset(String text) {
-        return duration(text.replaceFirst("^[+-]", ""))
-                .filter(time -> time.toNanosPart() == 0 && time.compareTo(FURTHEST) <= 0)
+    private static Duration parseOffset(String text) {
+        return parseDuration(text.replaceFirst("^[+-]", ""))
+                .filter(time -> time.toNanosPart() == 0 && time.compareTo(MAX_CLOCK_OFFSET) <= 0)
                 .map(time -> text.startsWith("-") ? time.negated() : time)
                 .orElseThrow(() -> Flags.invalid("the offset", text,
                         "whole seconds up to ten years, such as +1h, -30m or 0"));
     }
 
-    private static Optional<Duration> duration(String text) {
+    private static Optional<Duration> parseDuration(String text) {
         try {
             return Optional.of(GoDuration.parse(text));
         } catch (IllegalArgumentException e) {

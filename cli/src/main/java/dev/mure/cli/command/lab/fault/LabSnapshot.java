@@ -12,12 +12,12 @@ import java.util.Optional;
  * @param statuses the status that the leader reports for each node, by node name
  * @param writable true if a write was just acknowledged
  */
-public record LabSnapshot(Optional<Leader> leader, Map<String, Shown> shown, boolean writable, Writes writes) {
+public record LabSnapshot(Optional<Leader> leader, Map<String, ReportedStatus> statuses, boolean writable, Writes writes) {
     /** The current leader, with its term and the time of its election. */
     public record Leader(String name, long term, Instant since) {}
 
     /** The status of a node, as in {@code mure node ls}. */
-    public enum Shown {
+    public enum ReportedStatus {
         REACHABLE, UNREACHABLE, READY, DOWN
     }
 

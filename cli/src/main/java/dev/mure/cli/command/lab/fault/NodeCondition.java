@@ -8,10 +8,10 @@ import java.util.Set;
  *
  * @param clockOffset the offset of the node's clock; positive if it is ahead
  */
-public record NodeCondition(String name, boolean manager, Life life, Set<String> cutFrom, Duration clock,
+public record NodeCondition(String name, boolean manager, RunState runState, Set<String> cutFrom, Duration clockOffset,
         boolean diskFull) {
     /** The state of the node's process. */
-    public enum Life {
+    public enum RunState {
         RUNNING, PAUSED, KILLED,
         /** Exited by itself, as an expected result of an injected fault. */
         ENDED,
@@ -20,11 +20,11 @@ public record NodeCondition(String name, boolean manager, Life life, Set<String>
     }
 
     /** True if the node is expected to function. */
-    boolean works() {
-        return life == Life.RUNNING && !diskFull;
+    boolean isOperational() {
+        return runState == RunState.RUNNING && !diskFull;
     }
 
-    boolean reaches(NodeCondition other) {
-        return works() && other.works() && !cutFrom.contains(other.name);
+    boolean canReach(NodeCondition other) {
+        return isOperational() && other.isOperational() && !cutFrom.contains(other.name);
     }
 }

@@ -12,12 +12,12 @@ public final class WriteLedger {
      * Records the result of a linearizable read. A value above the last acknowledged one is valid, because a response
      * may have been lost.
      */
-    public void read(long value) {
+    public void recordRead(long value) {
         lost += Math.max(0, highest - value);
         highest = value;
     }
 
-    public void acknowledged(long value) {
+    public void recordAcknowledgement(long value) {
         highest = value;
         acknowledged++;
     }

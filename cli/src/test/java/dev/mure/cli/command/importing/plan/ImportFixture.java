@@ -107,7 +107,7 @@ final class ImportFixture {
     }
 
     ImportFixture parked(boolean back, String... nodeIds) {
-        return set("Spec", service().stopped(List.of(nodeIds), back)).tasks("running");
+        return set("Spec", service().stoppedSpec(List.of(nodeIds), back)).tasks("running");
     }
 
     ImportFixture imported(Arrival.Phase phase, String... nodeIds) {

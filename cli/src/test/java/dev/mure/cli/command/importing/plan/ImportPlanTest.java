@@ -130,7 +130,7 @@ class ImportPlanTest {
         Label zone = Label.newBuilder().setKey("zone").setValue("east").build();
         sides.swarmNodes.set(0, new SwarmNode("s1", "h1", true, "active", List.of(zone), List.of(zone)));
         sides.nodes.getFirst().addLabels(zone.toBuilder().setValue("west"));
-        assertThat(sides.plan().labels()).containsExactly(
+        assertThat(sides.plan().labelUpdates()).containsExactly(
                 UpdateNodeRequest.newBuilder().setNode("m1").addAddLabels(zone.toBuilder().setKey("engine.zone"))
                         .build());
     }

@@ -24,8 +24,8 @@ class ReverseImportPlanTest {
         return new ReverseImportPlan(sides.swarm(), sides.mure(), List.of());
     }
 
-    private PlacementRestorer.Next next() {
-        return PlacementRestorer.next(sides.swarm(), sides.service(), sides.swarm().tasksOf(sides.service()));
+    private PlacementRestorer.Action next() {
+        return PlacementRestorer.nextAction(sides.swarm(), sides.service(), sides.swarm().tasksOf(sides.service()));
     }
 
     @Test
@@ -36,8 +36,8 @@ class ReverseImportPlanTest {
         sides.imported(Arrival.Phase.DONE, "m3");
         assertThat(plan().steps().getFirst().getFirst().nodeIds()).containsExactly("s3");
         assertThat(plan().findings().blockers(false)).isEmpty();
-        assertThat(ReverseImportPlan.unfinished(sides.swarm(), List.of())).isEmpty();
-        assertThat(ReverseImportPlan.unfinished(sides.parked(true, "s3").swarm(), List.of())).containsExactly("db");
+        assertThat(ReverseImportPlan.unfinishedRollbacks(sides.swarm(), List.of())).isEmpty();
+        assertThat(ReverseImportPlan.unfinishedRollbacks(sides.parked(true, "s3").swarm(), List.of())).containsExactly("db");
     }
 
     @Test
@@ -68,7 +68,7 @@ class ReverseImportPlanTest {
         sides.parked(false, nodes).parked(true, nodes);
         for (String expected : updates.split(", ", -1)) {
             sides.set("Spec", ((PlacementRestorer.Update) next()).spec());
-            ServiceSpec spec = SpecReader.service(sides.json().getAsJsonObject("Spec")).spec();
+            ServiceSpec spec = SpecReader.readService(sides.json().getAsJsonObject("Spec")).spec();
             int replicas = spec.getReplicated().getReplicas();
             assertThat((replicas + " " + String.join(" ", spec.getTask().getPlacement().getConstraintsList())).strip())
                     .isEqualTo(expected);
@@ -88,7 +88,7 @@ class ReverseImportPlanTest {
                 "Placement":{"Constraints":["node.role==worker"]},"Nodes":"s3,s1","Returning":true}'}""").service();
         assertThat(parked.isReturning()).isTrue();
         assertThat(parked.nodeIds()).containsExactly("s3", "s1");
-        assertThat(parked.restored()).contains("\"Replicas\":2", "8080", "node.role==worker").doesNotContain("mure");
+        assertThat(parked.restoredSpec()).contains("\"Replicas\":2", "8080", "node.role==worker").doesNotContain("mure");
     }
 
     @Test

@@ -2,8 +2,8 @@ package dev.mure.cli.command.lab.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.cli.command.lab.fault.NodeCondition.Life;
-import dev.mure.cli.command.lab.fault.LabSnapshot.Shown;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
+import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,9 +17,9 @@ class ExpectationTest {
     private static final List<NodeCondition> SPLIT =
             List.of(node("m1", "m2", "m3"), node("m2", "m1", "a2"), node("m3", "m1", "a2"), node("a1"),
                     node("a2", "m2", "m3"));
-    private static final Map<String, Shown> SHOWN =
-            Map.of("m1", Shown.UNREACHABLE, "m2", Shown.REACHABLE, "m3", Shown.REACHABLE,
-                    "a1", Shown.READY, "a2", Shown.DOWN);
+    private static final Map<String, ReportedStatus> SHOWN =
+            Map.of("m1", ReportedStatus.UNREACHABLE, "m2", ReportedStatus.REACHABLE, "m3", ReportedStatus.REACHABLE,
+                    "a1", ReportedStatus.READY, "a2", ReportedStatus.DOWN);
 
     private final WriteLedger tally = new WriteLedger();
 
@@ -42,7 +42,7 @@ class ExpectationTest {
 
     @Test
     void halfIsNoMajorityAndACrashIsNeverExpected() {
-        NodeCondition crashed = new NodeCondition("m2", true, Life.CRASHED, Set.of(), Duration.ZERO, false);
+        NodeCondition crashed = new NodeCondition("m2", true, RunState.CRASHED, Set.of(), Duration.ZERO, false);
 
         assertThat(unseen(List.of(node("m1"), crashed), "m1")).containsExactly(
                 "nobody leads and no write is acknowledged: that takes 2 of 2 managers", "m2 does not end by itself");
@@ -50,8 +50,8 @@ class ExpectationTest {
 
     @Test
     void aFullDiskEndsOnlyAManagerThatGetsEntries() {
-        NodeCondition full = new NodeCondition("m1", true, Life.RUNNING, Set.of(), Duration.ZERO, true);
-        NodeCondition alsoCutOff = new NodeCondition("m1", true, Life.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
+        NodeCondition full = new NodeCondition("m1", true, RunState.RUNNING, Set.of(), Duration.ZERO, true);
+        NodeCondition alsoCutOff = new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
 
         assertThat(unseen(List.of(full, node("m2"), node("m3")), "m2"))
                 .containsExactly("m1 ends as soon as its log has to grow");
@@ -60,23 +60,23 @@ class ExpectationTest {
 
     @Test
     void aLostWriteIsToldButNotALostAnswer() {
-        tally.acknowledged(1);
-        tally.read(2);
+        tally.recordAcknowledgement(1);
+        tally.recordRead(2);
         assertThat(unseen(SPLIT, "m2")).isEmpty();
 
-        tally.acknowledged(3);
-        tally.read(2);
-        tally.acknowledged(3);
+        tally.recordAcknowledgement(3);
+        tally.recordRead(2);
+        tally.recordAcknowledgement(3);
         assertThat(unseen(SPLIT, "m2")).containsExactly(NOTHING_LOST);
     }
 
     private List<String> unseen(List<NodeCondition> nodes, String leader) {
         LabSnapshot sight = new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
                 tally.writes(Duration.ZERO));
-        return Expectation.of(nodes).stream().filter(one -> !one.seenIn().test(sight)).map(Expectation::text).toList();
+        return Expectation.of(nodes).stream().filter(one -> !one.condition().test(sight)).map(Expectation::text).toList();
     }
 
     private static NodeCondition node(String name, String... cutFrom) {
-        return new NodeCondition(name, name.startsWith("m"), Life.RUNNING, Set.of(cutFrom), Duration.ZERO, false);
+        return new NodeCondition(name, name.startsWith("m"), RunState.RUNNING, Set.of(cutFrom), Duration.ZERO, false);
     }
 }

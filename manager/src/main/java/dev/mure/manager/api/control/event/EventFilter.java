@@ -17,32 +17,32 @@ record EventFilter(Map<String, List<String>> values) {
     static EventFilter of(List<Label> filters) throws RejectedException {
         for (Label filter : filters) {
             RequestChecks.require(EventDocument.FILTERS.contains(filter.getKey())
-                    || EventDocument.FILTERS_OF_ENGINES.contains(filter.getKey()),
-                    "filters: " + SpecValidation.quoted(filter.getKey()) + " is none: there are "
+                    || EventDocument.ENGINE_FILTERS.contains(filter.getKey()),
+                    "filters: " + SpecValidation.quote(filter.getKey()) + " is none: there are "
                             + String.join(", ", EventDocument.FILTERS));
         }
         return new EventFilter(filters.stream().collect(
                 Collectors.groupingBy(Label::getKey, Collectors.mapping(Label::getValue, Collectors.toList()))));
     }
 
-    boolean fits(Event event) {
-        return EventDocument.FILTERS_OF_ENGINES.stream().noneMatch(values::containsKey)
-                && fits("type", event.getType()::equals)
-                && fits("event", event.getAction()::equals)
-                && fits("scope", EventDocument.SCOPE::equals)
-                && EventDocument.SUBJECTS.stream().allMatch(subject -> fits(subject,
-                        begin -> event.getType().equals(subject) && isNamed(event, begin)))
+    boolean matches(Event event) {
+        return EventDocument.ENGINE_FILTERS.stream().noneMatch(values::containsKey)
+                && matches("type", event.getType()::equals)
+                && matches("event", event.getAction()::equals)
+                && matches("scope", EventDocument.SCOPE::equals)
+                && EventDocument.OBJECT_FILTERS.stream().allMatch(subject -> matches(subject,
+                        prefix -> event.getType().equals(subject) && hasIdOrNamePrefix(event, prefix)))
                 && values.getOrDefault("label", List.of()).stream().allMatch(label -> hasLabel(event, label));
     }
 
-    private boolean fits(String key, Predicate<String> value) {
-        List<String> wanted = values.getOrDefault(key, List.of());
-        return wanted.isEmpty() || wanted.stream().anyMatch(value);
+    private boolean matches(String key, Predicate<String> predicate) {
+        List<String> accepted = values.getOrDefault(key, List.of());
+        return accepted.isEmpty() || accepted.stream().anyMatch(predicate);
     }
 
-    private static boolean isNamed(Event event, String begin) {
-        return event.getId().startsWith(begin) || event.getAttributesList().stream()
-                .anyMatch(attribute -> attribute.getKey().equals("name") && attribute.getValue().startsWith(begin));
+    private static boolean hasIdOrNamePrefix(Event event, String prefix) {
+        return event.getId().startsWith(prefix) || event.getAttributesList().stream()
+                .anyMatch(attribute -> attribute.getKey().equals("name") && attribute.getValue().startsWith(prefix));
     }
 
     /** Docker's label filter matches event attributes. */

@@ -37,21 +37,21 @@ import java.util.stream.Collectors;
  * Streams events to clients. Each client has a thread that sleeps until an event occurs, and reads the events from the
  * state at the client's pace.
  */
-public final class EventWatches implements ControlMethods.Subject, AutoCloseable {
+public final class EventWatches implements ControlMethods.MethodGroup, AutoCloseable {
 
     /**
      * Long enough for an election to finish. Without a leader, local events are sent anyway, because they are needed
      * most when something is wrong.
      */
-    private static final Duration LEADER_WAIT = Duration.ofSeconds(3);
+    private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(3);
     /** Interval between keep-alive messages on an idle stream. */
-    private static final Duration SIGN_OF_LIFE = Duration.ofSeconds(15);
+    private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(15);
 
     private final AppliedState state;
     private final ClusterReads reads;
     private final InstantSource clock;
-    private final Semaphore places = new Semaphore(Limits.WATCHES);
-    private final Set<AppliedState.Changes> open = ConcurrentHashMap.newKeySet();
+    private final Semaphore permits = new Semaphore(Limits.WATCHES);
+    private final Set<AppliedState.ChangeSubscription> subscriptions = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     /**
@@ -65,13 +65,13 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.add(ControlGrpc.getWatchEventsMethod(), ServerCalls.asyncServerStreamingCall(this::open));
+        methods.add(ControlGrpc.getWatchEventsMethod(), ServerCalls.asyncServerStreamingCall(this::watch));
     }
 
     /** Starts streaming on a new thread, and returns immediately. */
-    private void open(WatchEventsRequest request, StreamObserver<WatchEventsResponse> out) {
-        BlockingCall<Void, WatchEventsResponse> client = BlockingCall.answering(out);
-        if (!places.tryAcquire()) {
+    private void watch(WatchEventsRequest request, StreamObserver<WatchEventsResponse> out) {
+        BlockingCall<Void, WatchEventsResponse> client = BlockingCall.serverStreaming(out);
+        if (!permits.tryAcquire()) {
             client.fail(Status.RESOURCE_EXHAUSTED.withDescription(
                     "this manager has " + Limits.WATCHES + " clients that follow events: end some, or ask another one")
                     .asException());
@@ -79,22 +79,22 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         }
         StreamThread.start("events", () -> {
             try {
-                follow(request, client);
+                serve(request, client);
             } finally {
-                places.release();
+                permits.release();
             }
         });
     }
 
-    private void follow(WatchEventsRequest request, BlockingCall<Void, WatchEventsResponse> client) {
-        try (AppliedState.Changes changes = state.subscribe("events", StateDelta::events)) {
-            open.add(changes);
-            StreamThread.start("events-end", () -> endWith(client, changes));
+    private void serve(WatchEventsRequest request, BlockingCall<Void, WatchEventsResponse> client) {
+        try (AppliedState.ChangeSubscription changes = state.subscribe("events", StateDelta::events)) {
+            subscriptions.add(changes);
+            StreamThread.start("events-end", () -> closeOnDisconnect(client, changes));
             try {
                 send(request, changes, client);
                 client.complete();
             } finally {
-                open.remove(changes);
+                subscriptions.remove(changes);
             }
         } catch (RejectedException e) {
             client.fail(Statuses.of(e));
@@ -109,7 +109,7 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
      * Closes the subscription when the client disconnects. A write cannot be relied on to detect that, because days may
      * pass without an event.
      */
-    private static void endWith(BlockingCall<Void, WatchEventsResponse> client, AppliedState.Changes changes) {
+    private static void closeOnDisconnect(BlockingCall<Void, WatchEventsResponse> client, AppliedState.ChangeSubscription changes) {
         try {
             Optional<Void> _ = client.read();
         } catch (StatusException e) {
@@ -120,58 +120,58 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         changes.close();
     }
 
-    private void send(WatchEventsRequest request, AppliedState.Changes changes,
+    private void send(WatchEventsRequest request, AppliedState.ChangeSubscription changes,
             BlockingCall<Void, WatchEventsResponse> client) throws RejectedException, StatusException, InterruptedException {
         EventFilter filter = EventFilter.of(request.getFiltersList());
-        Instant since = request.hasSince() ? instant("since", request.getSince()) : Instant.MIN;
-        Instant until = request.hasUntil() ? instant("until", request.getUntil()) : Instant.MAX;
+        Instant since = request.hasSince() ? toInstant("since", request.getSince()) : Instant.MIN;
+        Instant until = request.hasUntil() ? toInstant("until", request.getUntil()) : Instant.MAX;
         RequestChecks.require(!since.isAfter(until), "since: is after until");
-        ClusterState now = newest();
-        requireKept(now);
+        ClusterState snapshot = latestState();
+        requireEventsRecorded(snapshot);
         boolean fromNowOn = !request.hasSince() && !request.hasUntil() && request.getAfterIndex() == 0;
-        long sent = fromNowOn ? now.index() : request.getAfterIndex();
-        client.write(WatchEventsResponse.newBuilder().setIndex(sent).build());
+        long sentIndex = fromNowOn ? snapshot.index() : request.getAfterIndex();
+        client.write(WatchEventsResponse.newBuilder().setIndex(sentIndex).build());
         while (!closed) {
-            Instant wall = clock.instant();
-            boolean last = !wall.isBefore(until);
-            now = last ? newest() : state.current();
-            for (Map.Entry<Long, List<Event>> caused : now.eventsAfter(sent).entrySet()) {
-                List<Event> wanted = caused.getValue().stream()
-                        .filter(event -> !instant(event).isBefore(since) && !instant(event).isAfter(until))
-                        .filter(filter::fits)
+            Instant wallTime = clock.instant();
+            boolean lastPass = !wallTime.isBefore(until);
+            snapshot = lastPass ? latestState() : state.current();
+            for (Map.Entry<Long, List<Event>> entry : snapshot.eventsAfter(sentIndex).entrySet()) {
+                List<Event> matching = entry.getValue().stream()
+                        .filter(event -> !toInstant(event).isBefore(since) && !toInstant(event).isAfter(until))
+                        .filter(filter::matches)
                         .toList();
-                if (!wanted.isEmpty()) {
+                if (!matching.isEmpty()) {
                     client.write(
-                            WatchEventsResponse.newBuilder().addAllEvents(wanted).setIndex(caused.getKey()).build());
+                            WatchEventsResponse.newBuilder().addAllEvents(matching).setIndex(entry.getKey()).build());
                 }
             }
             // Never move backwards: a manager without a leader may be behind the client.
-            sent = Math.max(sent, now.index());
-            if (last) {
+            sentIndex = Math.max(sentIndex, snapshot.index());
+            if (lastPass) {
                 return;
             }
-            Duration left = until.equals(Instant.MAX) ? SIGN_OF_LIFE : Duration.between(wall, until);
-            boolean silent = changes.next(left.compareTo(SIGN_OF_LIFE) < 0 ? left : SIGN_OF_LIFE).isEmpty();
-            if (silent && !closed) {
-                client.write(WatchEventsResponse.newBuilder().setIndex(sent).build());
+            Duration remaining = until.equals(Instant.MAX) ? KEEP_ALIVE_INTERVAL : Duration.between(wallTime, until);
+            boolean idle = changes.next(remaining.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? remaining : KEEP_ALIVE_INTERVAL).isEmpty();
+            if (idle && !closed) {
+                client.write(WatchEventsResponse.newBuilder().setIndex(sentIndex).build());
             }
         }
         throw Status.UNAVAILABLE.withDescription("this manager is stopping; ask another one").asException();
     }
 
-    private static Instant instant(String field, Timestamp time) throws RejectedException {
+    private static Instant toInstant(String field, Timestamp time) throws RejectedException {
         RequestChecks.require(Timestamps.isValid(time), field + ": no time between the years 1 and 9999");
         return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
     }
 
-    private static Instant instant(Event event) {
+    private static Instant toInstant(Event event) {
         return Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
     }
 
     /** Returns the result of a linearizable read, or the local state if no leader confirms it soon. */
-    private ClusterState newest() throws StatusException, InterruptedException {
+    private ClusterState latestState() throws StatusException, InterruptedException {
         try {
-            return reads.linearizable(LEADER_WAIT);
+            return reads.linearizable(LEADER_WAIT_TIMEOUT);
         } catch (StatusException e) {
             if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                 throw e;
@@ -180,11 +180,11 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
         }
     }
 
-    private static void requireKept(ClusterState state) throws RejectedException {
-        List<Node> older = state.managersWithoutEvents();
-        if (!older.isEmpty()) {
+    private static void requireEventsRecorded(ClusterState state) throws RejectedException {
+        List<Node> outdatedManagers = state.managersWithoutEvents();
+        if (!outdatedManagers.isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "events: needs a newer version on "
-                    + older.stream().map(Node::getName).sorted().collect(Collectors.joining(", ")));
+                    + outdatedManagers.stream().map(Node::getName).sorted().collect(Collectors.joining(", ")));
         }
     }
 
@@ -192,6 +192,6 @@ public final class EventWatches implements ControlMethods.Subject, AutoCloseable
     @Override
     public void close() {
         closed = true;
-        open.forEach(AppliedState.Changes::close);
+        subscriptions.forEach(AppliedState.ChangeSubscription::close);
     }
 }

@@ -32,7 +32,7 @@ public final class AnonymousVolumes {
 
     private AnonymousVolumes(ServiceSpec spec, Syntax syntax) {
         this.spec = spec;
-        this.syntax = StackLabel.in(spec.getLabelsList()).isPresent() ? Syntax.COMPOSE_FILE : syntax;
+        this.syntax = StackLabel.stackOf(spec.getLabelsList()).isPresent() ? Syntax.COMPOSE_FILE : syntax;
     }
 
     /** Returns the warnings for a new service, one line per path. */
@@ -50,19 +50,19 @@ public final class AnonymousVolumes {
         List<String> warnings = new ArrayList<>();
         for (Mount mount : mounts) {
             if (isAnonymous(mount)) {
-                warnings.add("the volume at " + target(mount) + " has no name: " + RISK + fix(target(mount)));
+                warnings.add("the volume at " + target(mount) + " has no name: " + RISK + advice(target(mount)));
             }
         }
-        List<String> declared = image.getVolumesList().stream().map(AnonymousVolumes::clean).distinct().toList();
+        List<String> declared = image.getVolumesList().stream().map(AnonymousVolumes::normalize).distinct().toList();
         Set<String> mounted = mounts.stream().map(AnonymousVolumes::target).collect(Collectors.toSet());
-        List<Mount> others = mounts.stream()
+        List<Mount> candidates = mounts.stream()
                 .filter(mount -> mount.getType() != Mount.Type.TMPFS && !isAnonymous(mount) && !mount.getReadOnly()
                         && !declared.contains(target(mount)))
                 .toList();
         for (String path : declared) {
             if (!mounted.contains(path)) {
                 warnings.add("the image declares VOLUME " + path + ", and nothing is mounted at that path: " + RISK
-                        + misplaced(path, others).orElseGet(() -> fix(path)));
+                        + misplacedMountHint(path, candidates).orElseGet(() -> advice(path)));
             }
         }
         return warnings;
@@ -76,41 +76,41 @@ public final class AnonymousVolumes {
      * Suggests a mount that was probably intended for the path: one with a typo in its target, or one on a parent
      * directory, where the anonymous volume shadows it.
      */
-    private Optional<String> misplaced(String path, List<Mount> mounts) {
+    private Optional<String> misplacedMountHint(String path, List<Mount> mounts) {
         String typo = NameSuggestion.of(path, mounts.stream().map(AnonymousVolumes::target).toList());
         return mounts.stream()
                 .filter(mount -> target(mount).equals(typo) || path.startsWith(target(mount) + '/'))
                 .findFirst()
                 .map(mount -> mount.getSource() + " is mounted at " + target(mount) + ": did you mean " + path
-                        + "? Otherwise, " + addition(path));
+                        + "? Otherwise, " + mountInstruction(path));
     }
 
-    private String fix(String path) {
-        return "To keep the data, " + addition(path);
+    private String advice(String path) {
+        return "To keep the data, " + mountInstruction(path);
     }
 
-    private String addition(String path) {
+    private String mountInstruction(String path) {
         // A stack prefixes the names of its volumes with its own name.
-        String prefix = StackLabel.in(spec.getLabelsList()).map(stack -> stack + '_').filter(spec.getName()::startsWith)
+        String prefix = StackLabel.stackOf(spec.getLabelsList()).map(stack -> stack + '_').filter(spec.getName()::startsWith)
                 .orElse("");
         String name = spec.getName().substring(prefix.length()) + '-'
                 + path.substring(path.lastIndexOf('/') + 1).replaceAll("[^\\w.-]", "-");
-        boolean shared = spec.getReplicated().getReplicas() > 1;
+        boolean multipleReplicas = spec.getReplicated().getReplicas() > 1;
         return switch (syntax) {
             case COMPOSE_FILE -> "add \"" + name + ':' + path + "\" to the service's volumes and declare " + name
                     + " under the top-level volumes"
-                    + (shared ? ", with name: \"" + prefix + name + "-{{.Task.Slot}}\"" : "");
+                    + (multipleReplicas ? ", with name: \"" + prefix + name + "-{{.Task.Slot}}\"" : "");
             case CREATE, UPDATE -> "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellQuoting
-                    .quoted("type=volume,source=" + name + (shared ? "-{{.Task.Slot}}" : "") + ",target=" + path);
+                    .quote("type=volume,source=" + name + (multipleReplicas ? "-{{.Task.Slot}}" : "") + ",target=" + path);
         };
     }
 
     private static String target(Mount mount) {
-        return clean(mount.getTarget());
+        return normalize(mount.getTarget());
     }
 
     /** Removes duplicate and trailing slashes, as engines do before comparing paths. */
-    private static String clean(String path) {
+    private static String normalize(String path) {
         return Arrays.stream(path.split("/", -1))
                 .filter(part -> !part.isEmpty() && !part.equals("."))
                 .collect(Collectors.joining("/", "/", ""));

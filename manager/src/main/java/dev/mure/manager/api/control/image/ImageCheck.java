@@ -32,7 +32,7 @@ public final class ImageCheck {
         this.request = request;
         this.placement = request.task().getPlacement();
         this.nodes = request.state().nodes().stream().filter(Node::hasDescription)
-                .filter(Constraints.of(placement)::metBy).toList();
+                .filter(Constraints.of(placement)::isMetBy).toList();
     }
 
     /**
@@ -41,68 +41,68 @@ public final class ImageCheck {
      * @param digest the digest to which the image will be pinned; may be empty
      * @param overrideFlag the flag with which the user can skip this check
      */
-    public static Result run(ImageRequest request, String digest, ImageDetailsQuery survey, String override)
+    public static Result run(ImageRequest request, String digest, ImageDetailsQuery query, String overrideFlag)
             throws RejectedException, InterruptedException {
         ImageCheck check = new ImageCheck(request);
-        Optional<ImageDetails> details = check.details(digest, survey);
+        Optional<ImageDetails> details = check.fetchDetails(digest, query);
         List<ImagePlatform> platforms = details.map(ImageDetails::getPlatformsList).orElse(List.of());
-        check.require(platforms, override);
-        return new Result(details, check.lostNodes(platforms));
+        check.requireRunnable(platforms, overrideFlag);
+        return new Result(details, check.lostNodesWarning(platforms));
     }
 
-    private Optional<ImageDetails> details(String digest, ImageDetailsQuery survey) throws InterruptedException {
-        ImageName named = ImageName.parse(request.task().getContainer().getImage());
-        ImageName image = digest.isEmpty() ? named : named.pinnedTo(digest);
+    private Optional<ImageDetails> fetchDetails(String digest, ImageDetailsQuery query) throws InterruptedException {
+        ImageName parsed = ImageName.parse(request.task().getContainer().getImage());
+        ImageName image = digest.isEmpty() ? parsed : parsed.pinnedTo(digest);
         Optional<Revision> unchanged = request.current()
-                .filter(current -> image.digest().isPresent() && ImageName.same(pinned(current), image.reference()));
+                .filter(current -> image.digest().isPresent() && ImageName.isSameImage(pinnedReference(current), image.reference()));
         // For an image that has already run, keep the recorded details and skip the registry: its platform label may
         // even be wrong.
         if (unchanged.filter(current -> current.hasImageDetails() || current.hasStableAt()).isPresent()) {
             return unchanged.filter(Revision::hasImageDetails).map(Revision::getImageDetails);
         }
-        return survey.describe(image, placement, request.login());
+        return query.describe(image, placement, request.login());
     }
 
-    private static String pinned(Revision revision) {
-        ImageName named = ImageName.parse(revision.getTask().getContainer().getImage());
-        return (revision.getImageDigest().isEmpty() ? named : named.pinnedTo(revision.getImageDigest())).reference();
+    private static String pinnedReference(Revision revision) {
+        ImageName parsed = ImageName.parse(revision.getTask().getContainer().getImage());
+        return (revision.getImageDigest().isEmpty() ? parsed : parsed.pinnedTo(revision.getImageDigest())).reference();
     }
 
-    private void require(List<ImagePlatform> ofImage, String override) throws RejectedException {
-        if (!anyNodeMeets(new Platforms(List.of(), ofImage))) {
-            throw refusal("image " + request.task().getContainer().getImage(), ofImage,
-                    "build it with 'docker build --platform " + Platforms.ofNodes(nodes.subList(0, 1))
-                            + "' (if it does run there, " + override + " skips this check)");
+    private void requireRunnable(List<ImagePlatform> imagePlatforms, String overrideFlag) throws RejectedException {
+        if (!anyNodeMeets(new Platforms(List.of(), imagePlatforms))) {
+            throw rejection("image " + request.task().getContainer().getImage(), imagePlatforms,
+                    "build it with 'docker build --platform " + Platforms.formatNodePlatforms(nodes.subList(0, 1))
+                            + "' (if it does run there, " + overrideFlag + " skips this check)");
         }
         // A new service may wait for a node of its platform, as in Swarm.
-        boolean changed = request.current().filter(current -> !current.getTask().getPlacement().getPlatformsList()
+        boolean platformsChanged = request.current().filter(current -> !current.getTask().getPlacement().getPlatformsList()
                 .equals(placement.getPlatformsList())).isPresent();
-        if (changed && !anyNodeMeets(Platforms.of(placement, List.of()))) {
-            throw refusal("the service's Placement.Platforms", placement.getPlatformsList(),
-                    "use an image that is built for " + Platforms.ofNodes(nodes.subList(0, 1)));
+        if (platformsChanged && !anyNodeMeets(Platforms.of(placement, List.of()))) {
+            throw rejection("the service's Placement.Platforms", placement.getPlatformsList(),
+                    "use an image that is built for " + Platforms.formatNodePlatforms(nodes.subList(0, 1)));
         }
     }
 
     private boolean anyNodeMeets(Platforms platforms) {
-        return nodes.isEmpty() || nodes.stream().anyMatch(platforms::metBy);
+        return nodes.isEmpty() || nodes.stream().anyMatch(platforms::isMetBy);
     }
 
-    private RejectedException refusal(String subject, List<ImagePlatform> platforms, String advice) {
-        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, subject + " is for " + Platforms.names(platforms)
+    private RejectedException rejection(String subject, List<ImagePlatform> platforms, String advice) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, subject + " is for " + Platforms.format(platforms)
                 + ", but the nodes " + (placement.getConstraintsCount() > 0 ? "that meet the constraints " : "")
-                + "are " + Platforms.ofNodes(nodes) + "; nothing was changed: " + advice);
+                + "are " + Platforms.formatNodePlatforms(nodes) + "; nothing was changed: " + advice);
     }
 
     /**
      * Warns if a global service would stop running on some nodes. Other services move their tasks to the remaining
      * nodes.
      */
-    private Optional<String> lostNodes(List<ImagePlatform> ofImage) {
-        Platforms after = Platforms.of(placement, ofImage);
+    private Optional<String> lostNodesWarning(List<ImagePlatform> imagePlatforms) {
+        Platforms after = Platforms.of(placement, imagePlatforms);
         List<Node> lost = request.current().filter(_ -> request.spec().hasGlobal()).map(Platforms::of)
-                .map(before -> nodes.stream().filter(node -> before.metBy(node) && !after.metBy(node)).toList())
+                .map(before -> nodes.stream().filter(node -> before.isMetBy(node) && !after.isMetBy(node)).toList())
                 .orElse(List.of());
-        return lost.stream().findFirst().flatMap(after::unmetBy)
-                .map(reason -> reason + ": the service stops running on the " + Platforms.ofNodes(lost) + " nodes");
+        return lost.stream().findFirst().flatMap(after::firstUnmetBy)
+                .map(reason -> reason + ": the service stops running on the " + Platforms.formatNodePlatforms(lost) + " nodes");
     }
 }

@@ -34,8 +34,8 @@ import java.util.stream.Stream;
 public final class ImageDetailsQuery {
 
     /** The feature level from which agents can describe images. */
-    private static final int DESCRIBING = 10;
-    private static final Duration LONGEST = Duration.ofSeconds(4);
+    private static final int MIN_FEATURE_LEVEL = 10;
+    private static final Duration MAX_TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_ATTEMPTS = 2;
     private static final int MAX_NODES_PER_PLATFORM = 16;
 
@@ -44,7 +44,7 @@ public final class ImageDetailsQuery {
     private final AgentQueries agents;
     private final ClusterState state;
     private final Duration timeout;
-    private final Map<Query, Future<Optional<ImageDetails>>> answers = new ConcurrentHashMap<>();
+    private final Map<Query, Future<Optional<ImageDetails>>> responses = new ConcurrentHashMap<>();
 
     /**
      * @param timeLeft the time left for the whole request, of which the digest lookup may use half
@@ -53,20 +53,20 @@ public final class ImageDetailsQuery {
         this.agents = agents;
         this.state = state;
         Duration quarter = timeLeft.dividedBy(4);
-        this.timeout = quarter.compareTo(LONGEST) < 0 ? quarter : LONGEST;
+        this.timeout = quarter.compareTo(MAX_TIMEOUT) < 0 ? quarter : MAX_TIMEOUT;
     }
 
     /**
      * Returns the connected nodes that have a container engine, meet the constraints, and have an agent of at least
      * this feature level.
      */
-    public static Stream<Node> engines(ClusterState state, Placement placement, int level) {
+    public static Stream<Node> engineNodes(ClusterState state, Placement placement, int level) {
         Constraints constraints = Constraints.of(placement);
         return state.nodes()
                 .stream()
                 .filter(node -> hasEngine(node) && node.getDescription().getFeatureLevel() >= level
                         && node.getState() == NodeState.NODE_STATE_READY && node.getMessage().isEmpty()
-                        && node.getSession().getLostClockMillis() == 0 && constraints.metBy(node));
+                        && node.getSession().getLostClockMillis() == 0 && constraints.isMetBy(node));
     }
 
     public static boolean hasEngine(Node node) {
@@ -76,19 +76,19 @@ public final class ImageDetailsQuery {
     /** Describes an image: from its registry if it has a digest, otherwise from the nodes' local copies. */
     public Optional<ImageDetails> describe(ImageName image, Placement placement, Optional<RegistryLogin> login)
             throws InterruptedException {
-        List<Node> nodes = engines(state, placement, DESCRIBING)
+        List<Node> nodes = engineNodes(state, placement, MIN_FEATURE_LEVEL)
                 .sorted(Comparator.comparing(node -> node.getAvailability() != Node.Availability.ACTIVE))
                 .toList();
-        DescribeImage.Builder wanted = DescribeImage.newBuilder().setImage(image.reference());
+        DescribeImage.Builder request = DescribeImage.newBuilder().setImage(image.reference());
         if (image.digest().isEmpty()) {
-            return fromNodes(wanted.build(), nodes);
+            return fromNodes(request.build(), nodes);
         }
-        login.ifPresent(wanted::setLogin);
-        Deadline end = Deadline.in(timeout);
+        login.ifPresent(request::setLogin);
+        Deadline deadline = Deadline.after(timeout);
         for (Node node : nodes.stream().limit(MAX_ATTEMPTS).toList()) {
-            Optional<ImageDetails> found = end.isOver() ? Optional.empty() : await(ask(node, wanted.build(), end));
-            if (found.isPresent()) {
-                return found;
+            Optional<ImageDetails> details = deadline.isExpired() ? Optional.empty() : await(queryAsync(node, request.build(), deadline));
+            if (details.isPresent()) {
+                return details;
             }
         }
         return Optional.empty();
@@ -98,20 +98,20 @@ public final class ImageDetailsQuery {
      * Queries nodes of every platform and merges the responses, because each node may have its own build under the same
      * name.
      */
-    private Optional<ImageDetails> fromNodes(DescribeImage wanted, List<Node> nodes) throws InterruptedException {
-        Deadline end = Deadline.in(timeout);
+    private Optional<ImageDetails> fromNodes(DescribeImage request, List<Node> nodes) throws InterruptedException {
+        Deadline deadline = Deadline.after(timeout);
         List<Future<Optional<ImageDetails>>> pending = nodes.stream()
-                .collect(Collectors.groupingBy(node -> Platforms.ofNodes(List.of(node))))
+                .collect(Collectors.groupingBy(node -> Platforms.formatNodePlatforms(List.of(node))))
                 .values()
                 .stream()
                 .flatMap(group -> group.stream().limit(MAX_NODES_PER_PLATFORM))
-                .map(node -> ask(node, wanted, end))
+                .map(node -> queryAsync(node, request, deadline))
                 .toList();
         Optional<ImageDetails> merged = Optional.empty();
-        for (Future<Optional<ImageDetails>> answer : pending) {
-            Optional<ImageDetails> found = await(answer);
-            if (found.isPresent()) {
-                merged = Optional.of(merge(merged.orElse(found.get()), found.get()));
+        for (Future<Optional<ImageDetails>> response : pending) {
+            Optional<ImageDetails> details = await(response);
+            if (details.isPresent()) {
+                merged = Optional.of(merge(merged.orElse(details.get()), details.get()));
             }
         }
         return merged;
@@ -121,39 +121,39 @@ public final class ImageDetailsQuery {
      * Returns the union of both. Unknown platforms allow every node, so if either side's are unknown, so are the
      * result's.
      */
-    public static ImageDetails merge(ImageDetails some, ImageDetails other) {
+    public static ImageDetails merge(ImageDetails first, ImageDetails second) {
         ImageDetails.Builder merged = ImageDetails.newBuilder().addAllVolumes(
-                Stream.concat(some.getVolumesList().stream(), other.getVolumesList().stream())
+                Stream.concat(first.getVolumesList().stream(), second.getVolumesList().stream())
                         .distinct().sorted().toList());
-        if (some.getPlatformsCount() > 0 && other.getPlatformsCount() > 0) {
-            merged.addAllPlatforms(Stream.concat(some.getPlatformsList().stream(), other.getPlatformsList().stream())
+        if (first.getPlatformsCount() > 0 && second.getPlatformsCount() > 0) {
+            merged.addAllPlatforms(Stream.concat(first.getPlatformsList().stream(), second.getPlatformsList().stream())
                     .distinct().toList());
         }
         return merged.build();
     }
 
-    private Future<Optional<ImageDetails>> ask(Node node, DescribeImage wanted, Deadline end) {
-        return answers.computeIfAbsent(new Query(node.getId(), wanted), query -> {
-            FutureTask<Optional<ImageDetails>> answer = new FutureTask<>(() -> call(query, end));
-            Thread.ofVirtual().name("describe-image").start(answer);
-            return answer;
+    private Future<Optional<ImageDetails>> queryAsync(Node node, DescribeImage request, Deadline deadline) {
+        return responses.computeIfAbsent(new Query(node.getId(), request), query -> {
+            FutureTask<Optional<ImageDetails>> response = new FutureTask<>(() -> call(query, deadline));
+            Thread.ofVirtual().name("describe-image").start(response);
+            return response;
         });
     }
 
-    private Optional<ImageDetails> call(Query query, Deadline end) throws InterruptedException {
+    private Optional<ImageDetails> call(Query query, Deadline deadline) throws InterruptedException {
         try {
-            AgentAnswer answer = agents.ask(query.nodeId(),
-                    AgentQuestion.newBuilder().setDescribeImage(query.image()).build(), end.left());
-            return answer.hasImageDetails() ? Optional.of(answer.getImageDetails()) : Optional.empty();
+            AgentAnswer response = agents.query(query.nodeId(),
+                    AgentQuestion.newBuilder().setDescribeImage(query.image()).build(), deadline.remaining());
+            return response.hasImageDetails() ? Optional.of(response.getImageDetails()) : Optional.empty();
         } catch (StatusException e) {
             return Optional.empty();
         }
     }
 
     /** Needs no timeout, because the call itself has a deadline. */
-    private static Optional<ImageDetails> await(Future<Optional<ImageDetails>> answer) throws InterruptedException {
+    private static Optional<ImageDetails> await(Future<Optional<ImageDetails>> response) throws InterruptedException {
         try {
-            return answer.get();
+            return response.get();
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         }

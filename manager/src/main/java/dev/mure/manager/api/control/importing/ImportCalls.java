@@ -9,7 +9,7 @@ import dev.mure.v1.Service;
 import java.util.function.LongSupplier;
 
 /** Handles the Control API calls that import services from a Docker Swarm. */
-public final class ImportCalls implements ControlMethods.Subject {
+public final class ImportCalls implements ControlMethods.MethodGroup {
 
     private final IdSource ids;
     private final LongSupplier stateClock;
@@ -27,13 +27,13 @@ public final class ImportCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.read(ControlGrpc.getPlanImportMethod(),
-                (request, state) -> new ImportDryRun(state, stateClock.getAsLong(), ids).of(request));
+                (request, state) -> new ImportDryRun(state, stateClock.getAsLong(), ids).run(request));
         methods.write(ControlGrpc.getAdvanceImportMethod(),
                 request -> new AdvanceImport(request.getServiceIdsList(), request.getPhase()));
         methods.list(ControlGrpc.getListImportsMethod(), (request, state) -> ResultPage.of(
                 state.services().stream().filter(Service::hasArrival),
                 service -> PageCursor.of(service.getName(), service.getId()),
                 new ImportViews(state)::of,
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
     }
 }

@@ -32,7 +32,7 @@ final class ImportDryRun {
 
     private final long nowMillis;
     private final IdSource ids;
-    private final PlanImportResponse.Builder answer = PlanImportResponse.newBuilder();
+    private final PlanImportResponse.Builder response = PlanImportResponse.newBuilder();
     private ClusterState state;
 
     ImportDryRun(ClusterState state, long nowMillis, IdSource ids) {
@@ -41,32 +41,32 @@ final class ImportDryRun {
         this.ids = ids;
     }
 
-    PlanImportResponse of(PlanImportRequest request) {
+    PlanImportResponse run(PlanImportRequest request) {
         request.getNodesList().forEach(node -> attempt("", new UpdateNode(node), _ -> List.of()));
         request.getNetworksList().forEach(
                 network -> attempt("", new CreateNetwork(ids.next(), network), CreateNetworkResponse::getWarningsList));
         request.getServicesList().forEach(this::attempt);
-        return answer.build();
+        return response.build();
     }
 
     private void attempt(CreateServiceRequest service) {
         String name = service.getSpec().getName();
-        String subject = ObjectLookup.plain(name) + ": ";
+        String prefix = ObjectLookup.formatReference(name) + ": ";
         state.serviceByName(name)
                 .filter(ImportPhases::isHeld)
-                .ifPresent(held -> attempt(subject, new RemoveService(held.getId()), _ -> List.of()));
+                .ifPresent(held -> attempt(prefix, new RemoveService(held.getId()), _ -> List.of()));
         CreateService creation =
                 new CreateService(ids.next(), service.getSpec(), new RequestLogin(Optional.empty()), ResolvedImage.NONE);
-        attempt(subject, new ImportService(creation, service.getArrival()), CreateServiceResponse::getWarningsList);
+        attempt(prefix, new ImportService(creation, service.getArrival()), CreateServiceResponse::getWarningsList);
     }
 
-    private <R> void attempt(String subject, Decision<R> decision, Function<R, List<String>> warnings) {
+    private <R> void attempt(String prefix, Decision<R> decision, Function<R, List<String>> warnings) {
         try {
-            DecisionResult<R> decided = decision.decide(state, nowMillis);
-            state = NextState.of(state, decided.mutations(), nowMillis);
-            warnings.apply(decided.answer()).forEach(warning -> answer.addWarnings(subject + warning));
-        } catch (RejectedException refusal) {
-            answer.addRefusals(subject + refusal.getMessage());
+            DecisionResult<R> result = decision.decide(state, nowMillis);
+            state = NextState.of(state, result.mutations(), nowMillis);
+            warnings.apply(result.response()).forEach(warning -> response.addWarnings(prefix + warning));
+        } catch (RejectedException rejection) {
+            response.addRefusals(prefix + rejection.getMessage());
         }
     }
 }

@@ -27,7 +27,7 @@ final class ImportViews {
      * Consecutive restarts that count as a crash loop. With the default delays they take over a minute, in which a
      * database of the same step can become ready for its clients.
      */
-    private static final int CRASH_LOOP = 5;
+    private static final int CRASH_LOOP_RESTARTS = 5;
 
     private final ClusterState state;
 
@@ -45,8 +45,8 @@ final class ImportViews {
         if (service.getRemoved()) {
             return view.build();
         }
-        if (!ImportPhases.isUnderWay(service)) {
-            view.getArrivalBuilder().clearNodeIds().addAllNodeIds(nodes(service));
+        if (!ImportPhases.isInProgress(service)) {
+            view.getArrivalBuilder().clearNodeIds().addAllNodeIds(lastNodeIds(service));
             return view.setProgress(Progress.GOOD).build();
         }
         return view.mergeFrom(progress(service)).build();
@@ -56,7 +56,7 @@ final class ImportViews {
      * Returns the node on which each slot last ran. For a slot that is not known to have run, or was scaled away, the
      * data is still on the node where it was imported.
      */
-    private List<String> nodes(Service service) {
+    private List<String> lastNodeIds(Service service) {
         SortedMap<Integer, String> nodes = new TreeMap<>();
         if (service.hasReplicated()) {
             service.getArrival().getNodeIdsList().forEach(node -> nodes.put(nodes.size() + 1, node));
@@ -74,21 +74,21 @@ final class ImportViews {
     private ImportView progress(Service service) {
         boolean held = ImportPhases.isHeld(service);
         List<Slot> slots = Slot.existingOf(state, service.getId());
-        Optional<ImportView> open = slots.stream()
+        Optional<ImportView> unfinished = slots.stream()
                 .flatMap(slot -> (held ? unprepared(slot) : notRunning(slot)).stream())
                 .max(Comparator.comparing(view -> view.getProgress() == Progress.FAILED));
-        if (open.isPresent()) {
-            return open.get();
+        if (unfinished.isPresent()) {
+            return unfinished.get();
         }
-        String trouble = slots.size() < service.getArrival().getNodeIdsCount()
+        String problem = slots.size() < service.getArrival().getNodeIdsCount()
                 ? "has fewer tasks than in the swarm"
-                : ClosedPorts.words(state, service);
-        if (!trouble.isEmpty()) {
-            return ImportView.newBuilder().setMessage(service.getName() + ": " + trouble).build();
+                : ClosedPorts.describe(state, service);
+        if (!problem.isEmpty()) {
+            return ImportView.newBuilder().setMessage(service.getName() + ": " + problem).build();
         }
-        boolean watched =
+        boolean monitoring =
                 !held && !slots.isEmpty() && state.currentRevision(service).filter(Revision::getStable).isEmpty();
-        return ImportView.newBuilder().setProgress(watched ? Progress.UP : Progress.GOOD).build();
+        return ImportView.newBuilder().setProgress(monitoring ? Progress.UP : Progress.GOOD).build();
     }
 
     /**
@@ -97,34 +97,34 @@ final class ImportViews {
      */
     private Optional<ImportView> unprepared(Slot slot) {
         Task last = slot.tasks().getLast();
-        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.holds(state, last)) {
+        if (last.getStatus().getState() == TaskState.TASK_STATE_READY && EffectiveTaskState.holdsSlot(state, last)) {
             return Optional.empty();
         }
         return Optional.of(slot.tasks().stream()
                 .filter(task -> task.getStatus().getState() == TaskState.TASK_STATE_REJECTED
                         || task.getStatus().getState() == TaskState.TASK_STATE_FAILED)
                 .findFirst()
-                .map(task -> about(task, Progress.FAILED, "can't be prepared"))
-                .orElseGet(() -> about(last, Progress.UNDER_WAY, "is being prepared")));
+                .map(task -> taskProgress(task, Progress.FAILED, "can't be prepared"))
+                .orElseGet(() -> taskProgress(last, Progress.UNDER_WAY, "is being prepared")));
     }
 
     private Optional<ImportView> notRunning(Slot slot) {
         Task last = slot.tasks().getLast();
-        if (EffectiveTaskState.runs(state, last) || EffectiveTaskState.accomplished(state, last)) {
+        if (EffectiveTaskState.isRunning(state, last) || EffectiveTaskState.hasSucceeded(state, last)) {
             return Optional.empty();
         }
-        if (slot.wanted().isEmpty() || last.getRestart().getInARow() >= CRASH_LOOP) {
-            Task ended = slot.tasks().reversed().stream().filter(TaskStates::ended).findFirst().orElse(last);
-            return Optional.of(about(ended, Progress.FAILED, "ends again and again"));
+        if (slot.desiredTasks().isEmpty() || last.getRestart().getInARow() >= CRASH_LOOP_RESTARTS) {
+            Task terminated = slot.tasks().reversed().stream().filter(TaskStates::isTerminal).findFirst().orElse(last);
+            return Optional.of(taskProgress(terminated, Progress.FAILED, "ends again and again"));
         }
-        return Optional.of(about(last, Progress.UNDER_WAY, "is starting"));
+        return Optional.of(taskProgress(last, Progress.UNDER_WAY, "is starting"));
     }
 
-    private ImportView about(Task task, Progress progress, String otherwise) {
-        String trouble = new TaskProblem(state).orError(task);
+    private ImportView taskProgress(Task task, Progress progress, String defaultMessage) {
+        String problem = new TaskProblem(state).describeOrError(task);
         return ImportView.newBuilder()
                 .setProgress(progress)
-                .setMessage(SlotName.of(state, task) + ": " + (trouble.isEmpty() ? otherwise : trouble))
+                .setMessage(SlotName.of(state, task) + ": " + (problem.isEmpty() ? defaultMessage : problem))
                 .addAllLastOutput(task.getStatus().getLastOutputList())
                 .build();
     }

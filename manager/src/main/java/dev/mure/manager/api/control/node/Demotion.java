@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 public final class Demotion {
 
     /** Longer than the lifetime of any node certificate. */
-    private static final Duration KEPT = Duration.ofDays(91);
+    private static final Duration REVOCATION_RETENTION = Duration.ofDays(91);
 
     private Demotion() {}
 
@@ -46,19 +46,19 @@ public final class Demotion {
      *
      * @param nowMillis the state clock
      */
-    public static Cluster revoking(Cluster cluster, Node node, long nowMillis) {
-        List<RevokedKey> kept = cluster.getRevokedKeysList()
+    public static Cluster withKeysRevoked(Cluster cluster, Node node, long nowMillis) {
+        List<RevokedKey> retained = cluster.getRevokedKeysList()
                 .stream()
-                .filter(revoked -> nowMillis - revoked.getClockMillis() <= KEPT.toMillis())
+                .filter(revoked -> nowMillis - revoked.getClockMillis() <= REVOCATION_RETENTION.toMillis())
                 .toList();
         Set<ByteString> keys = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
         Stream.of(node.getEnrolment().getKeyDigest(), node.getEnrolment().getPreviousKeyDigest())
                 .filter(key -> !key.isEmpty())
                 .forEach(keys::add);
-        kept.forEach(revoked -> keys.remove(revoked.getKeyDigest()));
+        retained.forEach(revoked -> keys.remove(revoked.getKeyDigest()));
         return cluster.toBuilder()
                 .clearRevokedKeys()
-                .addAllRevokedKeys(kept)
+                .addAllRevokedKeys(retained)
                 .addAllRevokedKeys(keys.stream()
                         .map(key -> RevokedKey.newBuilder().setKeyDigest(key).setClockMillis(nowMillis).build())
                         .toList())

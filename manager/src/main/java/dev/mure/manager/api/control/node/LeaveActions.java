@@ -8,23 +8,23 @@ public interface LeaveActions {
     /**
      * Records that this manager was asked to leave, so that a later loss of its vote may be the result of that request.
      */
-    void begin();
+    void markLeaving();
 
     /** True if this manager is the only voter. */
-    boolean last();
+    boolean isLastVoter();
 
     /**
      * Returns the reason why the other managers could not continue without this one. Only known while this manager is
      * the leader; otherwise empty.
      */
-    Optional<String> obstacle() throws InterruptedException;
+    Optional<String> reasonToStay() throws InterruptedException;
 
     /** Transfers leadership to another manager, if this one is the leader. */
-    void handOver() throws InterruptedException;
+    void transferLeadership() throws InterruptedException;
 
     /**
      * Schedules the process to exit after the response has had time to be sent. The data directory then belongs to no
      * cluster. Does not block.
      */
-    void end();
+    void scheduleExit();
 }

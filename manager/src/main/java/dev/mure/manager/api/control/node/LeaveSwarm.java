@@ -29,15 +29,15 @@ public final class LeaveSwarm {
 
     private static final Logger log = LoggerFactory.getLogger(LeaveSwarm.class);
 
-    private static final Duration PAUSE = Duration.ofMillis(25);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(25);
     /** Maximum time that a forced leave waits for the other managers. */
     private static final Duration FORCED_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration ONE_TRY = Duration.ofSeconds(5);
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
     /** Maximum time that the last manager waits for the agent on its node to stop its tasks. */
-    private static final Duration AGENT_STOPS = Duration.ofSeconds(12);
+    private static final Duration AGENT_STOP_TIMEOUT = Duration.ofSeconds(12);
 
-    private final ReleaseManagerRequest self;
-    private final LeaveActions departure;
+    private final ReleaseManagerRequest releaseRequest;
+    private final LeaveActions actions;
     private final Decisions decisions;
     private final AppliedState state;
     private final LeaderClient leader;
@@ -48,10 +48,10 @@ public final class LeaveSwarm {
      *
      * @param releaseRequest identifies the manager to release
      */
-    public LeaveSwarm(ReleaseManagerRequest self, LeaveActions departure, Decisions decisions, AppliedState state,
+    public LeaveSwarm(ReleaseManagerRequest releaseRequest, LeaveActions actions, Decisions decisions, AppliedState state,
             LeaderClient leader, Quorum quorum) {
-        this.self = self;
-        this.departure = departure;
+        this.releaseRequest = releaseRequest;
+        this.actions = actions;
         this.decisions = decisions;
         this.state = state;
         this.leader = leader;
@@ -64,18 +64,18 @@ public final class LeaveSwarm {
      * @throws RejectedException if the cluster would be lost and the leave is not forced; this manager then stays
      */
     public void leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
-        departure.begin();
-        if (!departure.last()) {
-            refuse(departure.obstacle().or(quorum::lost), force);
-            refuse(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout), force);
+        actions.markLeaving();
+        if (!actions.isLastVoter()) {
+            rejectUnlessForced(actions.reasonToStay().or(quorum::lossReason), force);
+            rejectUnlessForced(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout), force);
         } else if (!force) {
-            throw refusal("You are attempting to leave the swarm on a node that is participating as a manager."
+            throw rejection("You are attempting to leave the swarm on a node that is participating as a manager."
                     + " Removing the last manager erases all current state of the swarm."
                     + " Use `--force` to ignore this message.");
         } else if (hasAgent()) {
-            emptyOwnNode();
+            stopLocalTasks();
         }
-        departure.end();
+        actions.scheduleExit();
     }
 
     /**
@@ -84,48 +84,48 @@ public final class LeaveSwarm {
      *
      * @throws NotLeadingException after the transfer, so that the next leader completes the demotion
      */
-    void handOverIfMeant(String nodeId) throws RejectedException, NotLeadingException, InterruptedException {
-        if (!nodeId.equals(self.getNodeId())) {
+    void transferLeadershipIfSelf(String nodeId) throws RejectedException, NotLeadingException, InterruptedException {
+        if (!nodeId.equals(releaseRequest.getNodeId())) {
             return;
         }
-        Optional<String> obstacle = departure.obstacle();
-        if (obstacle.isPresent()) {
-            throw refusal(obstacle.get());
+        Optional<String> problem = actions.reasonToStay();
+        if (problem.isPresent()) {
+            throw rejection(problem.get());
         }
-        departure.handOver();
+        actions.transferLeadership();
         throw new NotLeadingException("this manager is to be a worker, and handed leadership over");
     }
 
     private boolean hasAgent() {
         return state.current()
-                .node(self.getNodeId())
+                .node(releaseRequest.getNodeId())
                 .filter(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0)
                 .isPresent();
     }
 
     /** Stops this node's tasks, because no manager will be left to stop them. */
-    private void emptyOwnNode() throws InterruptedException {
-        Deadline end = Deadline.in(AGENT_STOPS);
+    private void stopLocalTasks() throws InterruptedException {
+        Deadline deadline = Deadline.after(AGENT_STOP_TIMEOUT);
         try {
-            while (decisions.commit(new LeaveCluster(self.getNodeId(), false), ONE_TRY).getTasks() > 0
-                    && !end.isOver()) {
-                Thread.sleep(PAUSE);
+            while (decisions.commit(new LeaveCluster(releaseRequest.getNodeId(), false), ATTEMPT_TIMEOUT).getTasks() > 0
+                    && !deadline.isExpired()) {
+                Thread.sleep(RETRY_DELAY);
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.warn("The agent of this node was not told to leave: {}", e.getMessage());
         }
     }
 
-    private static void refuse(Optional<String> obstacle, boolean force) throws RejectedException {
-        if (obstacle.isPresent() && !force) {
-            throw refusal("You are attempting to leave the swarm on a node that is participating as a manager: "
-                    + obstacle.get() + ". Use `--force` to leave all the same; the vote of this manager stays then"
+    private static void rejectUnlessForced(Optional<String> problem, boolean force) throws RejectedException {
+        if (problem.isPresent() && !force) {
+            throw rejection("You are attempting to leave the swarm on a node that is participating as a manager: "
+                    + problem.get() + ". Use `--force` to leave all the same; the vote of this manager stays then"
                     + " until its node is removed.");
         }
     }
 
-    private static RejectedException refusal(String line) {
-        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, line);
+    private static RejectedException rejection(String message) {
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, message);
     }
 
     /**
@@ -133,30 +133,30 @@ public final class LeaveSwarm {
      * failures are retried. Leadership may return to this manager in the meantime, so each attempt transfers it again.
      */
     private Optional<String> release(Duration timeout) throws InterruptedException {
-        Deadline end = Deadline.in(timeout);
+        Deadline deadline = Deadline.after(timeout);
         while (true) {
-            departure.handOver();
-            String why;
-            switch (leader.ask(PeerGrpc.getReleaseManagerMethod(), self, end.left(ONE_TRY))) {
-                case LeaderClient.Outcome.Answered<ReleaseManagerResponse>(ReleaseManagerResponse released) -> {
+            actions.transferLeadership();
+            String lastFailure;
+            switch (leader.call(PeerGrpc.getReleaseManagerMethod(), releaseRequest, deadline.remaining(ATTEMPT_TIMEOUT))) {
+                case LeaderClient.Outcome.Succeeded<ReleaseManagerResponse>(ReleaseManagerResponse released) -> {
                     return Optional.empty();
                 }
                 case LeaderClient.Outcome.Failed<ReleaseManagerResponse>(Status status, Metadata trailers) -> {
-                    why = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+                    lastFailure = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
                     if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
-                        return Optional.of(why);
+                        return Optional.of(lastFailure);
                     }
                     if (status.getCode() == Status.Code.PERMISSION_DENIED) {
                         // No longer a manager: an earlier attempt succeeded, but its response was lost.
                         return Optional.empty();
                     }
                 }
-                case LeaderClient.Outcome.NotTaken<ReleaseManagerResponse>(String reason) -> why = reason;
+                case LeaderClient.Outcome.NotApplied<ReleaseManagerResponse>(String reason) -> lastFailure = reason;
             }
-            if (end.isOver()) {
-                return Optional.of(why);
+            if (deadline.isExpired()) {
+                return Optional.of(lastFailure);
             }
-            Thread.sleep(PAUSE);
+            Thread.sleep(RETRY_DELAY);
         }
     }
 }

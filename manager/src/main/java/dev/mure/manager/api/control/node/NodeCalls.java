@@ -9,7 +9,7 @@ import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.v1.ControlGrpc;
 
 /** Handles the Control API calls for nodes. */
-public final class NodeCalls implements ControlMethods.Subject {
+public final class NodeCalls implements ControlMethods.MethodGroup {
 
     private final NodeViews views;
     private final NodeUpdates updates;
@@ -22,22 +22,22 @@ public final class NodeCalls implements ControlMethods.Subject {
      * @param membership used when a node is removed or changes its role
      * @param leaveSwarm used when this manager is demoted
      */
-    public NodeCalls(Decisions decisions, Forecaster forecasts, NodeViews views, KnownLeader leadership,
+    public NodeCalls(Decisions decisions, Forecaster forecaster, NodeViews views, KnownLeader leadership,
             Membership membership,
-            LeaveSwarm departure) {
+            LeaveSwarm leaveSwarm) {
         this.views = views;
-        this.updates = new NodeUpdates(decisions, membership, departure);
+        this.updates = new NodeUpdates(decisions, membership, leaveSwarm);
         this.removal = new RemoveNode(decisions, membership, leadership);
-        this.plans = new NodePlans(forecasts);
+        this.plans = new NodePlans(forecaster);
     }
 
     @Override
     public void addTo(ControlMethods methods) {
         methods.list(ControlGrpc.getListNodesMethod(), (request, state) -> views.list(state, request));
-        methods.answer(ControlGrpc.getUpdateNodeMethod(),
+        methods.unary(ControlGrpc.getUpdateNodeMethod(),
                 request -> updates.update(request, LeaderForwarding.timeLeft()));
-        methods.answer(ControlGrpc.getPlanNodeUpdateMethod(), request -> plans.plan(request.getUpdate()));
-        methods.answer(ControlGrpc.getRemoveNodeMethod(),
+        methods.unary(ControlGrpc.getPlanNodeUpdateMethod(), request -> plans.plan(request.getUpdate()));
+        methods.unary(ControlGrpc.getRemoveNodeMethod(),
                 request -> removal.remove(request, LeaderForwarding.timeLeft()));
     }
 }

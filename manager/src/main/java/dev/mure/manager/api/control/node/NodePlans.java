@@ -2,7 +2,7 @@ package dev.mure.manager.api.control.node;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.control.Forecaster;
-import dev.mure.manager.api.control.Forecaster.Trial;
+import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.forecast.NodeForecast;
 import dev.mure.manager.replication.leader.NotLeadingException;
@@ -18,18 +18,18 @@ import dev.mure.v1.UpdateNodeResponse;
 import java.util.Comparator;
 
 /** Predicts the effect on a node's tasks if the node is drained or its labels change. */
-record NodePlans(Forecaster forecasts) {
+record NodePlans(Forecaster forecaster) {
 
     PlanNodeUpdateResponse plan(UpdateNodeRequest update)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Trial<UpdateNodeResponse> trial = forecasts.trial(new UpdateNode(update));
-        ClusterState state = trial.state();
-        NodeForecast forecast = forecasts.ahead(mayGoOn -> NodeForecast.of(state, trial.decided().answer().getId(),
-                trial.decided().mutations(), trial.nowMillis(), mayGoOn));
+        DryRun<UpdateNodeResponse> dryRun = forecaster.dryRun(new UpdateNode(update));
+        ClusterState state = dryRun.state();
+        NodeForecast forecast = forecaster.simulate(canContinue -> NodeForecast.of(state, dryRun.result().response().getId(),
+                dryRun.result().mutations(), dryRun.nowMillis(), canContinue));
         PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder()
                 .addAllTasks(forecast.departures()
                         .stream()
-                        .map(departure -> planned(state, departure))
+                        .map(departure -> toPlannedDeparture(state, departure))
                         .sorted(Comparator.comparing(PlannedDeparture::getServiceName)
                                 .thenComparingInt(PlannedDeparture::getSlot))
                         .toList())
@@ -38,7 +38,7 @@ record NodePlans(Forecaster forecasts) {
         return plan.build();
     }
 
-    private static PlannedDeparture planned(ClusterState state, NodeForecast.Departure departure) {
+    private static PlannedDeparture toPlannedDeparture(ClusterState state, NodeForecast.Departure departure) {
         return PlannedDeparture.newBuilder()
                 .setServiceName(state.service(departure.task().getServiceId()).map(Service::getName).orElse(""))
                 .setSlot(departure.task().getSlot())

@@ -28,33 +28,33 @@ final class NodeUpdates {
 
     private final Decisions decisions;
     private final Membership membership;
-    private final LeaveSwarm self;
+    private final LeaveSwarm leaveSwarm;
 
-    NodeUpdates(Decisions decisions, Membership membership, LeaveSwarm self) {
+    NodeUpdates(Decisions decisions, Membership membership, LeaveSwarm leaveSwarm) {
         this.decisions = decisions;
         this.membership = membership;
-        this.self = self;
+        this.leaveSwarm = leaveSwarm;
     }
 
     UpdateNodeResponse update(UpdateNodeRequest request, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Deadline end = Deadline.in(timeout);
+        Deadline deadline = Deadline.after(timeout);
         if (request.getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
-            Optional<Node> node = decisions.commit(toDemote(request), timeout);
+            Optional<Node> node = decisions.commit(nodeToDemote(request), timeout);
             if (node.isPresent()) {
-                takeVotes(node.get().getId(), end);
+                removeVoters(node.get().getId(), deadline);
             }
         }
         return decisions.commit(
                 new IdempotentRequest<>(ControlGrpc.getUpdateNodeMethod(), request,
                         new UpdateNode(request)),
-                end.left());
+                deadline.remaining());
     }
 
     /** Resolves the node to demote, if the request is valid and has not been decided before. */
-    private static Decision<Optional<Node>> toDemote(UpdateNodeRequest request) {
+    private static Decision<Optional<Node>> nodeToDemote(UpdateNodeRequest request) {
         return (pending, now) -> {
-            if (IdempotentRequest.answered(pending, ControlGrpc.getUpdateNodeMethod(), request)) {
+            if (IdempotentRequest.isRecorded(pending, ControlGrpc.getUpdateNodeMethod(), request)) {
                 return DecisionResult.unchanged(Optional.empty());
             }
             DecisionResult<UpdateNodeResponse> _ = new UpdateNode(request).decide(pending, now);
@@ -62,14 +62,14 @@ final class NodeUpdates {
         };
     }
 
-    private void takeVotes(String nodeId, Deadline end)
+    private void removeVoters(String nodeId, Deadline deadline)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        List<String> votes = membership.votersOf(nodeId);
-        if (!votes.isEmpty()) {
-            self.handOverIfMeant(nodeId);
+        List<String> voters = membership.votersOf(nodeId);
+        if (!voters.isEmpty()) {
+            leaveSwarm.transferLeadershipIfSelf(nodeId);
         }
-        for (String raftPeerId : votes) {
-            membership.release(raftPeerId, end.left());
+        for (String raftPeerId : voters) {
+            membership.removeVoter(raftPeerId, deadline.remaining());
         }
     }
 }

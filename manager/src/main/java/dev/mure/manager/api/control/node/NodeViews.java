@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class NodeViews {
 
-    private static final Duration ASK = Duration.ofSeconds(1);
+    private static final Duration LEADER_QUERY_TIMEOUT = Duration.ofSeconds(1);
 
     private final String selfId;
     private final KnownLeader leadership;
@@ -47,16 +47,16 @@ public final class NodeViews {
         Predicate<String> reachable = reachability(leaderId, request.getConsistency());
         return ResultPage.of(
                 state.nodes().stream()
-                        .filter(node -> ServiceQuery.anyPrefix(request.getIdsList(), node.getId())
-                                && ServiceQuery.anyPrefix(request.getNamesList(), node.getName())),
+                        .filter(node -> ServiceQuery.matchesAnyPrefix(request.getIdsList(), node.getId())
+                                && ServiceQuery.matchesAnyPrefix(request.getNamesList(), node.getName())),
                 node -> PageCursor.of(node.getName(), node.getId()), node -> view(node, leaderId, reachable),
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
-    private NodeView view(Node node, String leaderId, Predicate<String> hears) {
-        boolean reachable = node.hasManager() && (node.getId().equals(selfId) || hears.test(node.getId()));
+    private NodeView view(Node node, String leaderId, Predicate<String> isReachable) {
+        boolean reachable = node.hasManager() && (node.getId().equals(selfId) || isReachable.test(node.getId()));
         return NodeView.newBuilder()
-                .setNode(shown(node, reachable))
+                .setNode(withEffectiveState(node, reachable))
                 .setSelf(node.getId().equals(selfId))
                 .setLeader(node.hasManager() && node.getId().equals(leaderId))
                 .setReachable(reachable)
@@ -66,7 +66,7 @@ public final class NodeViews {
     /**
      * A manager-only node has no agent session to derive its state from, so it is shown as ready if it is reachable.
      */
-    private static Node shown(Node node, boolean reachable) {
+    private static Node withEffectiveState(Node node, boolean reachable) {
         return reachable && !node.hasDescription()
                 ? node.toBuilder().setState(NodeState.NODE_STATE_READY).build()
                 : node;
@@ -74,15 +74,15 @@ public final class NodeViews {
 
     private Predicate<String> reachability(String leaderId, Consistency consistency) throws InterruptedException {
         if (leaderId.equals(selfId)) {
-            return leadership::hears;
+            return leadership::isInContactWith;
         }
         if (consistency == Consistency.CONSISTENCY_STALE) {
-            return id -> quorum.silentSince(id).isEmpty();
+            return id -> quorum.unreachableSince(id).isEmpty();
         }
-        var answer = leader.ask(ControlGrpc.getListNodesMethod(),
-                ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(), ASK);
-        if (answer instanceof LeaderClient.Outcome.Answered<ListNodesResponse>(ListNodesResponse seen)) {
-            Map<String, Boolean> byId = seen.getNodesList()
+        var outcome = leader.call(ControlGrpc.getListNodesMethod(),
+                ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(), LEADER_QUERY_TIMEOUT);
+        if (outcome instanceof LeaderClient.Outcome.Succeeded<ListNodesResponse>(ListNodesResponse response)) {
+            Map<String, Boolean> byId = response.getNodesList()
                     .stream()
                     .collect(Collectors.toMap(view -> view.getNode().getId(), NodeView::getReachable, (a, b) -> a));
             return id -> byId.getOrDefault(id, false);

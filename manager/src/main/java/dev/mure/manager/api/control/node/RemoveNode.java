@@ -46,35 +46,35 @@ final class RemoveNode {
 
     RemoveNodeResponse remove(RemoveNodeRequest request, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Deadline end = Deadline.in(timeout);
-        Optional<Node> dead = decisions.commit(deadManager(request), timeout);
-        if (dead.isPresent()) {
-            membership.release(dead.get().getManager().getRaftPeerId(), end.left());
+        Deadline deadline = Deadline.after(timeout);
+        Optional<Node> voter = decisions.commit(voterToRemove(request), timeout);
+        if (voter.isPresent()) {
+            membership.removeVoter(voter.get().getManager().getRaftPeerId(), deadline.remaining());
         }
         return decisions.commit(
                 new IdempotentRequest<>(ControlGrpc.getRemoveNodeMethod(), request,
                         (pending, now) -> remove(pending, request)),
-                end.left());
+                deadline.remaining());
     }
 
     /** Returns the node if it is a manager that still has a vote. A node without one is left to the second step. */
-    private Decision<Optional<Node>> deadManager(RemoveNodeRequest request) {
+    private Decision<Optional<Node>> voterToRemove(RemoveNodeRequest request) {
         return (pending, now) -> {
-            if (IdempotentRequest.answered(pending, ControlGrpc.getRemoveNodeMethod(), request)) {
+            if (IdempotentRequest.isRecorded(pending, ControlGrpc.getRemoveNodeMethod(), request)) {
                 return DecisionResult.unchanged(Optional.empty());
             }
-            Node node = ObjectLookup.onlyNode(pending, request.getNode());
-            if (votes(node) && leadership.hears(node.getId())) {
+            Node node = ObjectLookup.unambiguousNode(pending, request.getNode());
+            if (isVoter(node) && leadership.isInContactWith(node.getId())) {
                 throw mustBeDemoted(node);
             }
             requireDown(node, request.getForce());
-            return DecisionResult.unchanged(Optional.of(node).filter(this::votes));
+            return DecisionResult.unchanged(Optional.of(node).filter(this::isVoter));
         };
     }
 
     private DecisionResult<RemoveNodeResponse> remove(ClusterState pending, RemoveNodeRequest request) throws RejectedException {
-        Node node = ObjectLookup.onlyNode(pending, request.getNode());
-        if (votes(node)) {
+        Node node = ObjectLookup.unambiguousNode(pending, request.getNode());
+        if (isVoter(node)) {
             throw mustBeDemoted(node);
         }
         requireDown(node, request.getForce());
@@ -82,16 +82,16 @@ final class RemoveNode {
         VolumeViews volumes = new VolumeViews(pending);
         return new DecisionResult<>(mutations, Optional.empty(), RemoveNodeResponse.newBuilder()
                 .setId(node.getId())
-                .addAllVolumes(VolumeRecords.on(pending, node.getId())
+                .addAllVolumes(VolumeRecords.onNode(pending, node.getId())
                         .stream()
-                        .map(volume -> volumes.gone(volume, node.getId()))
+                        .map(volume -> volumes.lostVolume(volume, node.getId()))
                         .toList())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
 
-    private boolean votes(Node node) {
-        return node.hasManager() && membership.votes(node.getManager().getRaftPeerId());
+    private boolean isVoter(Node node) {
+        return node.hasManager() && membership.isVoter(node.getManager().getRaftPeerId());
     }
 
     private static RejectedException mustBeDemoted(Node node) {

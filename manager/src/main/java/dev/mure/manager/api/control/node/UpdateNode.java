@@ -42,20 +42,20 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
                 .build();
         RequestChecks.require(!node.getLeaving(), "node " + node.getName()
                 + " leaves the swarm and can't be changed: remove it with 'mure node rm' when it is down");
-        boolean same = changed.getAvailability() == node.getAvailability()
+        boolean unchanged = changed.getAvailability() == node.getAvailability()
                 && changed.getLabelsList().equals(node.getLabelsList());
         List<Mutation> mutations = new ArrayList<>();
-        if (!same) {
+        if (!unchanged) {
             mutations.add(Mutation.newBuilder().setPutNode(changed).build());
         }
-        mutations.addAll(role(pending, node, nowMillis));
+        mutations.addAll(roleChange(pending, node, nowMillis));
         return new DecisionResult<>(mutations, Optional.empty(), UpdateNodeResponse.newBuilder()
                 .setId(node.getId())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
 
-    private List<Mutation> role(ClusterState pending, Node node, long nowMillis) throws RejectedException {
+    private List<Mutation> roleChange(ClusterState pending, Node node, long nowMillis) throws RejectedException {
         return switch (request.getRole()) {
             case CERTIFICATE_ROLE_UNSPECIFIED -> List.of();
             case CERTIFICATE_ROLE_MANAGER -> isManager(node) ? List.of() : List.of(promotion(node));
@@ -87,7 +87,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
     private static List<Mutation> demotion(ClusterState pending, Node node, long nowMillis) {
         List<Mutation> mutations = new ArrayList<>(Demotion.of(node));
         pending.cluster()
-                .map(cluster -> Demotion.revoking(cluster, node, nowMillis))
+                .map(cluster -> Demotion.withKeysRevoked(cluster, node, nowMillis))
                 .ifPresent(cluster -> mutations.add(Mutation.newBuilder().setPutCluster(cluster).build()));
         return mutations;
     }

@@ -46,7 +46,7 @@ public final class CreateFile implements Decision<CreateFileResponse> {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
         }
         if (pending.objectNamed(kind, request.getName()).isPresent()) {
-            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, FileReference.word(kind) + " " + request.getName()
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, FileReference.kindName(kind) + " " + request.getName()
                     + " already exists: use another name, or update it");
         }
         NamedObject.Builder object = NamedObject.newBuilder()

@@ -4,7 +4,7 @@ import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.planning.network.AllocatedRanges;
-import dev.mure.manager.planning.network.AllocatedRanges.Taken;
+import dev.mure.manager.planning.network.AllocatedRanges.Allocation;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -34,7 +34,7 @@ import java.util.Set;
 public record CreateNetwork(String id, CreateNetworkRequest request) implements Decision<CreateNetworkResponse> {
 
     /** Options that cause no warning. All networks are encrypted anyway. */
-    private static final Set<String> HEEDED = Set.of(Mtu.OPTION, "encrypted");
+    private static final Set<String> SUPPORTED_OPTIONS = Set.of(Mtu.OPTION, "encrypted");
 
     @Override
     public DecisionResult<CreateNetworkResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -50,110 +50,110 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         Optional<NamedObject> removed = pending.objects(KindCase.NETWORK).stream().filter(this::canRestore).findFirst();
         if (removed.isPresent()) {
             Network network = removed.get().getNetwork();
-            return decided(pending, removed.get().getId(), network, List.of(), List.of());
+            return result(pending, removed.get().getId(), network, List.of(), List.of());
         }
-        AllocatedRanges taken = AllocatedRanges.of(pending);
-        Optional<String> withoutLayout = NetworkLayouts.obstacle(pending);
-        AddressRange range = range(taken, withoutLayout.isEmpty());
+        AllocatedRanges allocated = AllocatedRanges.of(pending);
+        Optional<String> noLayoutReason = NetworkLayouts.unsupportedReason(pending);
+        AddressRange range = allocateRange(allocated, noLayoutReason.isEmpty());
         List<Mutation> mutations = new ArrayList<>();
         if (cluster.getMeshSubnet().isEmpty()) {
             AddressRange mesh =
-                    taken.and(range, "").freeForMesh().orElseThrow(() -> full("by which nodes reach each other"));
+                    allocated.with(range, "").freeForMesh().orElseThrow(() -> noFreeRange("by which nodes reach each other"));
             mutations.add(Mutation.newBuilder()
                     .setPutCluster(cluster.toBuilder().setMeshSubnet(mesh.toString()))
                     .build());
         }
         Network.Builder network = settings().setSubnet(range.toString());
-        if (withoutLayout.isEmpty()) {
+        if (noLayoutReason.isEmpty()) {
             network.setLayout(NetworkLayouts.forNew(range, network.getAttachable()));
         }
-        return decided(pending, id, network.build(), mutations, capacityWarning(range, withoutLayout));
+        return result(pending, id, network.build(), mutations, capacityWarning(range, noLayoutReason));
     }
 
     /**
      * True if the object is a removed network with the same name and settings. Such a network keeps its range and
      * bridges while its last tasks stop, so it is reused.
      */
-    private boolean canRestore(NamedObject known) {
-        Network.Builder wanted = settings();
-        Network present = known.getNetwork();
-        return known.getSuperseded() && known.getName().equals(request.getName())
-                && (wanted.getSubnet().isEmpty()
-                        || AddressRange.parse(wanted.getSubnet()).equals(AddressRange.parse(present.getSubnet())))
-                && wanted.clearSubnet().build().equals(present.toBuilder().clearSubnet().clearLayout().build());
+    private boolean canRestore(NamedObject existing) {
+        Network.Builder requested = settings();
+        Network current = existing.getNetwork();
+        return existing.getSuperseded() && existing.getName().equals(request.getName())
+                && (requested.getSubnet().isEmpty()
+                        || AddressRange.parse(requested.getSubnet()).equals(AddressRange.parse(current.getSubnet())))
+                && requested.clearSubnet().build().equals(current.toBuilder().clearSubnet().clearLayout().build());
     }
 
     private Network.Builder settings() {
         return request.getNetwork().toBuilder().clearLayout().clearOptions()
-                .addAllOptions(sorted(request.getNetwork().getOptionsList()));
+                .addAllOptions(sortedByKey(request.getNetwork().getOptionsList()));
     }
 
-    private List<String> capacityWarning(AddressRange range, Optional<String> withoutLayout) {
+    private List<String> capacityWarning(AddressRange range, Optional<String> noLayoutReason) {
         if (!request.getNetwork().getSubnet().isEmpty()) {
             return List.of();
         }
-        SubnetLayout parts = new SubnetLayout(range);
+        SubnetLayout layout = new SubnetLayout(range);
         String network = "network " + request.getName();
-        if (withoutLayout.isPresent()) {
-            return List.of(network + " has virtual IPs for " + parts.services() + " services only, because "
-                    + withoutLayout.get() + ": for more, create it again when all nodes run this release");
+        if (noLayoutReason.isPresent()) {
+            return List.of(network + " has virtual IPs for " + layout.maxServices() + " services only, because "
+                    + noLayoutReason.get() + ": for more, create it again when all nodes run this release");
         }
         return request.getNetwork().getAttachable() && range.prefix() > SubnetLayout.ATTACHABLE_PREFIX
-                ? List.of(network + " carries " + parts.places(1, true).count() + " tasks per node only, because few"
+                ? List.of(network + " carries " + layout.taskAddressIndexes(1, true).count() + " tasks per node only, because few"
                         + " ranges are free: for more, give it a /" + SubnetLayout.ATTACHABLE_PREFIX + " subnet")
                 : List.of();
     }
 
-    private DecisionResult<CreateNetworkResponse> decided(ClusterState pending, String networkId, Network network,
-            List<Mutation> before, List<String> capacity) {
-        List<Mutation> mutations = new ArrayList<>(before);
+    private DecisionResult<CreateNetworkResponse> result(ClusterState pending, String networkId, Network network,
+            List<Mutation> priorMutations, List<String> capacityWarnings) {
+        List<Mutation> mutations = new ArrayList<>(priorMutations);
         mutations.add(Mutation.newBuilder().setPutObject(NamedObject.newBuilder()
                 .setId(networkId)
                 .setName(request.getName())
-                .addAllLabels(sorted(request.getLabelsList()))
+                .addAllLabels(sortedByKey(request.getLabelsList()))
                 .setNetwork(network))
                 .build());
         return new DecisionResult<>(mutations, Optional.empty(),
                 CreateNetworkResponse.newBuilder()
                         .setId(networkId)
                         .setIndex(pending.index() + 1)
-                        .addAllWarnings(warnings())
-                        .addAllWarnings(capacity)
+                        .addAllWarnings(optionWarnings())
+                        .addAllWarnings(capacityWarnings)
                         .build());
     }
 
-    private List<String> warnings() {
-        return sorted(request.getNetwork().getOptionsList()).stream()
+    private List<String> optionWarnings() {
+        return sortedByKey(request.getNetwork().getOptionsList()).stream()
                 .map(Label::getKey)
-                .filter(option -> !HEEDED.contains(option))
-                .map(option -> "network " + request.getName() + ": option " + ObjectLookup.plain(option)
+                .filter(option -> !SUPPORTED_OPTIONS.contains(option))
+                .map(option -> "network " + request.getName() + ": option " + ObjectLookup.formatReference(option)
                         + " is kept and has no effect")
                 .toList();
     }
 
-    private AddressRange range(AllocatedRanges taken, boolean withLayout) throws RejectedException {
+    private AddressRange allocateRange(AllocatedRanges allocated, boolean withLayout) throws RejectedException {
         String subnet = request.getNetwork().getSubnet();
         if (subnet.isEmpty()) {
             Optional<AddressRange> large =
-                    withLayout && request.getNetwork().getAttachable() ? taken.freeForAttachable() : Optional.empty();
-            return large.or(taken::freeForNetwork).orElseThrow(() -> full("of 16384 addresses"));
+                    withLayout && request.getNetwork().getAttachable() ? allocated.freeForAttachable() : Optional.empty();
+            return large.or(allocated::freeForNetwork).orElseThrow(() -> noFreeRange("of 16384 addresses"));
         }
         String network = "network " + request.getName() + ": ";
         AddressRange range = AddressRange.parse(subnet).orElseThrow();
-        Optional<Taken> other = taken.overlapping(range);
-        if (other.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, network + range + " overlaps " + other.get().words());
+        Optional<Allocation> overlap = allocated.overlapping(range);
+        if (overlap.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.INVALID, network + range + " overlaps " + overlap.get().description());
         }
         return range;
     }
 
-    private RejectedException full(String what) {
+    private RejectedException noFreeRange(String description) {
         return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + request.getName()
-                + ": no range " + what
+                + ": no range " + description
                 + " is free on all nodes: remove networks that nobody uses, or give a smaller --subnet");
     }
 
-    private static List<Label> sorted(List<Label> labels) {
+    private static List<Label> sortedByKey(List<Label> labels) {
         return labels.stream().sorted(Comparator.comparing(Label::getKey)).toList();
     }
 }

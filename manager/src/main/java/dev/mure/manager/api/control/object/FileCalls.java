@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Handles the Control API calls for secrets and configs. */
-public final class FileCalls implements ControlMethods.Subject {
+public final class FileCalls implements ControlMethods.MethodGroup {
 
     private final IdSource ids;
 
@@ -34,12 +34,12 @@ public final class FileCalls implements ControlMethods.Subject {
         methods.write(ControlGrpc.getCreateFileMethod(), request -> new CreateFile(ids.next(), request));
         methods.write(ControlGrpc.getUpdateFileMethod(), request -> new UpdateFile(ids.next(), request));
         methods.write(ControlGrpc.getRemoveFileMethod(), RemoveFile::new);
-        methods.list(ControlGrpc.getListFilesMethod(), (request, state) -> ResultPage.of(wanted(state, request).stream(),
+        methods.list(ControlGrpc.getListFilesMethod(), (request, state) -> ResultPage.of(requestedFiles(state, request).stream(),
                 file -> PageCursor.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
     }
 
-    private static List<NamedObject> wanted(ClusterState state, ListFilesRequest request) throws RejectedException {
+    private static List<NamedObject> requestedFiles(ClusterState state, ListFilesRequest request) throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
         if (request.getFilesCount() == 0) {
             return state.objects(kind).stream().filter(file -> !file.getSuperseded()).toList();

@@ -9,13 +9,13 @@ import dev.mure.v1.ControlGrpc;
 import java.time.Duration;
 
 /** Handles the Control API calls for networks. */
-public final class NetworkCalls implements ControlMethods.Subject {
+public final class NetworkCalls implements ControlMethods.MethodGroup {
 
     /**
      * Covers the default stop grace period of tasks, plus the time before it in which nodes stop sending them
      * connections.
      */
-    private static final Duration STOPS = Duration.ofSeconds(15);
+    private static final Duration TASK_STOP_TIMEOUT = Duration.ofSeconds(15);
 
     private final IdSource ids;
     private final AppliedState state;
@@ -34,22 +34,22 @@ public final class NetworkCalls implements ControlMethods.Subject {
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getCreateNetworkMethod(), request -> new CreateNetwork(ids.next(), request));
         methods.write(ControlGrpc.getRemoveNetworkMethod(), request -> {
-            awaitStops(request.getNetwork());
+            awaitStoppingTasks(request.getNetwork());
             return new RemoveNetwork(request.getNetwork());
         });
-        methods.list(ControlGrpc.getListNetworksMethod(), (request, at) -> new NetworkViews(at).list(request));
+        methods.list(ControlGrpc.getListNetworksMethod(), (request, snapshot) -> new NetworkViews(snapshot).list(request));
     }
 
     /**
      * Waits for the tasks of removed services to stop. Scripts remove a service and then its network, and may need the
      * range for another network next.
      */
-    private void awaitStops(String network) throws InterruptedException {
-        Deadline end = Deadline.in(LeaderForwarding.waiting(STOPS, LeaderForwarding.timeLeft()));
-        try (AppliedState.Changes changes = state.subscribe("network-removal",
+    private void awaitStoppingTasks(String network) throws InterruptedException {
+        Deadline deadline = Deadline.after(LeaderForwarding.waitBudget(TASK_STOP_TIMEOUT, LeaderForwarding.timeLeft()));
+        try (AppliedState.ChangeSubscription changes = state.subscribe("network-removal",
                 delta -> delta.restored() || !delta.services().isEmpty())) {
-            while (RemoveNetwork.waitsForStops(state.current(), network) && !end.isOver()) {
-                var _ = changes.next(end.left());
+            while (RemoveNetwork.hasOnlyStoppingTasks(state.current(), network) && !deadline.isExpired()) {
+                var _ = changes.next(deadline.remaining());
             }
         }
     }

@@ -28,7 +28,7 @@ final class NetworkViews {
 
     private final ClusterState state;
     /** The attached services by network id, ordered by name. */
-    private final Map<String, List<Service>> users = new HashMap<>();
+    private final Map<String, List<Service>> servicesByNetwork = new HashMap<>();
 
     NetworkViews(ClusterState state) {
         this.state = state;
@@ -36,15 +36,15 @@ final class NetworkViews {
                 .stream()
                 .sorted(Comparator.comparing(Service::getName).thenComparing(Service::getId))
                 .forEach(service -> TaskNetworks.of(state, service)
-                        .forEach(network -> users.computeIfAbsent(network, _ -> new ArrayList<>()).add(service)));
+                        .forEach(network -> servicesByNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(service)));
     }
 
     ResultPage<NetworkView> list(ListNetworksRequest request) throws RejectedException {
-        return ResultPage.of(wanted(request).stream(), network -> PageCursor.of(network.getName(), network.getId()), this::view,
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+        return ResultPage.of(requestedNetworks(request).stream(), network -> PageCursor.of(network.getName(), network.getId()), this::view,
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
-    private List<NamedObject> wanted(ListNetworksRequest request) throws RejectedException {
+    private List<NamedObject> requestedNetworks(ListNetworksRequest request) throws RejectedException {
         if (request.getNetworksCount() == 0) {
             return state.objects(KindCase.NETWORK).stream().filter(network -> !network.getSuperseded()).toList();
         }
@@ -58,28 +58,28 @@ final class NetworkViews {
     private NetworkView view(NamedObject network) {
         return NetworkView.newBuilder()
                 .setNetwork(network)
-                .addAllServices(users.getOrDefault(network.getId(), List.of())
+                .addAllServices(servicesByNetwork.getOrDefault(network.getId(), List.of())
                         .stream()
-                        .map(service -> service(service, network.getId()))
+                        .map(service -> serviceView(service, network.getId()))
                         .toList())
                 .build();
     }
 
-    private NetworkService service(Service service, String network) {
+    private NetworkService serviceView(Service service, String network) {
         return NetworkService.newBuilder()
                 .setId(service.getId())
                 .setName(service.getName())
                 .setVirtualIp(addressIn(network, service.getVirtualIpsList()))
                 .addAllTasks(state.tasksOfService(service.getId())
                         .stream()
-                        .filter(task -> !TaskStates.ended(task)
+                        .filter(task -> !TaskStates.isTerminal(task)
                                 && !addressIn(network, task.getAddressesList()).isEmpty())
-                        .map(task -> task(task, network))
+                        .map(task -> taskView(task, network))
                         .toList())
                 .build();
     }
 
-    private NetworkTask task(Task task, String network) {
+    private NetworkTask taskView(Task task, String network) {
         return NetworkTask.newBuilder()
                 .setId(task.getId())
                 .setSlot(task.getSlot())

@@ -47,9 +47,9 @@ public final class PutFile implements Decision<PutFile.Outcome> {
 
     @Override
     public DecisionResult<Outcome> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        KindCase word = FileKinds.of(kind);
-        Optional<NamedObject> known = pending.objectNamed(word, file.getName());
-        if (known.isEmpty()) {
+        KindCase objectKind = FileKinds.of(kind);
+        Optional<NamedObject> existing = pending.objectNamed(objectKind, file.getName());
+        if (existing.isEmpty()) {
             CreateFileRequest creation = CreateFileRequest.newBuilder()
                     .setKind(kind)
                     .setName(file.getName())
@@ -60,23 +60,23 @@ public final class PutFile implements Decision<PutFile.Outcome> {
             return new DecisionResult<>(new CreateFile(id, creation).decide(pending, nowMillis).mutations(), Optional.empty(),
                     new Outcome(id, true, Optional.empty()));
         }
-        NamedObject before = known.get();
-        FileVersion present = UpdateFile.version(before);
-        FileVersion wanted = present.toBuilder()
+        NamedObject previous = existing.get();
+        FileVersion current = UpdateFile.version(previous);
+        FileVersion desired = current.toBuilder()
                 .setData(file.getData())
                 .setTemplateDriver(file.getTemplateDriver())
                 .build();
         List<Label> labels = file.getLabelsList().stream().sorted(Comparator.comparing(Label::getKey)).toList();
-        FileValidation.check(word, file.getName(), wanted);
-        NamedObject.Builder next = before.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
-        if (!present.equals(wanted)) {
-            FileVersion version = wanted.toBuilder().setFirstCreatedAt(UpdateFile.firstCreatedAt(before)).build();
-            return new DecisionResult<>(List.of(CreateFile.put(next.setId(id), word, version)), Optional.empty(),
-                    new Outcome(id, false, Optional.of(before.getId())));
+        FileValidation.check(objectKind, file.getName(), desired);
+        NamedObject.Builder next = previous.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
+        if (!current.equals(desired)) {
+            FileVersion version = desired.toBuilder().setFirstCreatedAt(UpdateFile.firstCreatedAt(previous)).build();
+            return new DecisionResult<>(List.of(CreateFile.put(next.setId(id), objectKind, version)), Optional.empty(),
+                    new Outcome(id, false, Optional.of(previous.getId())));
         }
-        Outcome same = new Outcome(before.getId(), false, Optional.empty());
-        return labels.equals(before.getLabelsList())
-                ? DecisionResult.unchanged(same)
-                : new DecisionResult<>(List.of(CreateFile.put(next, word, present)), Optional.empty(), same);
+        Outcome unchanged = new Outcome(previous.getId(), false, Optional.empty());
+        return labels.equals(previous.getLabelsList())
+                ? DecisionResult.unchanged(unchanged)
+                : new DecisionResult<>(List.of(CreateFile.put(next, objectKind, current)), Optional.empty(), unchanged);
     }
 }

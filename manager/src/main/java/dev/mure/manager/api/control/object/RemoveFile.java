@@ -37,7 +37,7 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
                 .sorted()
                 .toList();
         if (!users.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, FileReference.word(kind) + " '" + file.getName()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, FileReference.kindName(kind) + " '" + file.getName()
                     + "' is in use by the following service" + (users.size() == 1 ? "" : "s") + ": "
                     + String.join(", ", users));
         }
@@ -52,11 +52,11 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
 
     private static boolean uses(ClusterState state, Service service, KindCase kind, String name) {
         return Stream.concat(Stream.of(service.getRevision()),
-                state.tasksOfService(service.getId()).stream().filter(TaskStates::wanted).map(Task::getRevision))
+                state.tasksOfService(service.getId()).stream().filter(TaskStates::isDesired).map(Task::getRevision))
                 .distinct()
                 .flatMap(number -> state.revision(service.getId(), number).stream())
                 .map(Revision::getTask)
                 .flatMap(FileReference::in)
-                .anyMatch(reference -> reference.isOf(kind, name));
+                .anyMatch(reference -> reference.refersTo(kind, name));
     }
 }

@@ -47,7 +47,7 @@ public record RemoveNetwork(String reference) implements Decision<RemoveNetworkR
     }
 
     /** True if the network is used only by removed services whose tasks are still stopping. */
-    public static boolean waitsForStops(ClusterState state, String reference) {
+    public static boolean hasOnlyStoppingTasks(ClusterState state, String reference) {
         try {
             List<Service> users = users(state, ObjectLookup.object(state, KindCase.NETWORK, reference));
             return !users.isEmpty() && users.stream().allMatch(Service::getRemoved);

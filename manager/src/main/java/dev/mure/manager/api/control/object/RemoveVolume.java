@@ -41,7 +41,7 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
             }
         }
         List<Mutation> mutations = new ArrayList<>();
-        mutations.add(Mutation.newBuilder().setPutObject(VolumeDeletions.order(volume)).build());
+        mutations.add(Mutation.newBuilder().setPutObject(VolumeDeletions.markForDeletion(volume)).build());
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
             pending.tasksOnNode(holder.getNodeId())
                     .stream()
@@ -71,7 +71,7 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
                 .isPresent()
                 || state.tasksOfService(service.getId())
                         .stream()
-                        .filter(TaskStates::wanted)
+                        .filter(TaskStates::isDesired)
                         .anyMatch(task -> LocalVolumes.uses(ExpandedSpec.of(state, task), volume));
     }
 
@@ -81,8 +81,8 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
      */
     private static boolean isHistory(ClusterState state, Task task) {
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        return !TaskStates.wanted(task) && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
-                && !(slot.wanted().isEmpty() && slot.last().equals(Optional.of(task)));
+        return !TaskStates.isDesired(task) && task.getDesired().getState() != TaskState.TASK_STATE_REMOVE
+                && !(slot.desiredTasks().isEmpty() && slot.lastDesired().equals(Optional.of(task)));
     }
 
     private static Mutation remove(Task task) {

@@ -50,28 +50,28 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
     @Override
     public DecisionResult<UpdateFileResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
-        NamedObject before = ObjectLookup.newest(pending, kind, request.getFile());
-        requireUnchangedSince(kind, before);
+        NamedObject previous = ObjectLookup.newest(pending, kind, request.getFile());
+        requireExpectedVersion(kind, previous);
         boolean keepsContent =
                 request.getData().isEmpty() && request.getAddLabelsCount() + request.getRemoveLabelsCount() > 0;
-        FileVersion present = version(before);
+        FileVersion current = version(previous);
         FileVersion content = keepsContent
-                ? present
-                : present.toBuilder().setData(request.getData()).setFirstCreatedAt(firstCreatedAt(before)).build();
-        FileValidation.check(kind, before.getName(), content);
+                ? current
+                : current.toBuilder().setData(request.getData()).setFirstCreatedAt(firstCreatedAt(previous)).build();
+        FileValidation.check(kind, previous.getName(), content);
         List<Label> labels = new LabelChange(request.getRemoveLabelsList(), request.getAddLabelsList())
-                .applyTo(FileReference.word(kind) + ' ' + before.getName(), before.getLabelsList());
-        boolean sameContent = present.getData().equals(content.getData());
-        boolean sameLabels = labels.equals(before.getLabelsList());
+                .applyTo(FileReference.kindName(kind) + ' ' + previous.getName(), previous.getLabelsList());
+        boolean sameContent = current.getData().equals(content.getData());
+        boolean sameLabels = labels.equals(previous.getLabelsList());
         List<Mutation> mutations = new ArrayList<>();
-        NamedObject.Builder next = before.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
+        NamedObject.Builder next = previous.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
         if (!sameContent) {
             mutations.add(CreateFile.put(next.setId(id), kind, content));
         } else if (!sameLabels) {
-            mutations.add(CreateFile.put(next, kind, present));
+            mutations.add(CreateFile.put(next, kind, current));
         }
-        UpdateFileResponse.Builder answer = UpdateFileResponse.newBuilder()
-                .setId(sameContent ? before.getId() : id)
+        UpdateFileResponse.Builder response = UpdateFileResponse.newBuilder()
+                .setId(sameContent ? previous.getId() : id)
                 .setUnchanged(sameContent && sameLabels);
         ClusterState withVersion = NextState.of(pending, mutations, nowMillis);
         ServiceViews views = new ServiceViews(withVersion);
@@ -80,29 +80,29 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
                 : pending.services().stream().sorted(Comparator.comparing(Service::getName)).toList();
         for (Service service : users) {
             ServiceSpec spec = views.spec(service);
-            ServiceSpec moved = PinnedFiles.move(spec, kind, before.getName(), answer.getId());
-            if (!service.getRemoved() && !moved.equals(spec)) {
+            ServiceSpec updatedSpec = PinnedFiles.withVersion(spec, kind, previous.getName(), response.getId());
+            if (!service.getRemoved() && !updatedSpec.equals(spec)) {
                 DecisionResult<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
                         .setService(service.getId())
                         .setSpecVersion(service.getSpecVersion())
-                        .setSpec(moved)
+                        .setSpec(updatedSpec)
                         .setImageChoice(ImageChoice.IMAGE_CHOICE_KEEP)
                         .build(), ResolvedImage.NONE).decide(withVersion, nowMillis);
                 mutations.addAll(update.mutations());
-                answer.addServices(UpdatedService.newBuilder()
+                response.addServices(UpdatedService.newBuilder()
                         .setId(service.getId())
                         .setName(service.getName())
-                        .setRevision(update.answer().getRevision()));
+                        .setRevision(update.response().getRevision()));
             }
         }
         return new DecisionResult<>(mutations, Optional.empty(),
-                answer.setIndex(NextState.index(pending, mutations)).build());
+                response.setIndex(NextState.index(pending, mutations)).build());
     }
 
-    private void requireUnchangedSince(KindCase kind, NamedObject present) throws RejectedException {
-        if (request.getVersion() != 0 && request.getVersion() != present.getMeta().getVersion()) {
-            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: " + FileReference.word(kind) + ' '
-                    + present.getName() + " is at version " + present.getMeta().getVersion() + ", not "
+    private void requireExpectedVersion(KindCase kind, NamedObject current) throws RejectedException {
+        if (request.getVersion() != 0 && request.getVersion() != current.getMeta().getVersion()) {
+            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: " + FileReference.kindName(kind) + ' '
+                    + current.getName() + " is at version " + current.getMeta().getVersion() + ", not "
                     + Long.toUnsignedString(request.getVersion()) + ": read it again and repeat the change");
         }
     }

@@ -5,7 +5,7 @@ import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.v1.ControlGrpc;
 
 /** Handles the Control API calls for volumes. */
-public final class VolumeCalls implements ControlMethods.Subject {
+public final class VolumeCalls implements ControlMethods.MethodGroup {
 
     @Override
     public void addTo(ControlMethods methods) {

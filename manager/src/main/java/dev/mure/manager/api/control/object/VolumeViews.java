@@ -31,7 +31,7 @@ public final class VolumeViews {
     static NamedObject find(ClusterState state, String name) throws RejectedException {
         Optional<NamedObject> found = state.objectNamed(NamedObject.KindCase.VOLUME, name);
         if (found.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such volume: " + ObjectLookup.plain(name));
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such volume: " + ObjectLookup.formatReference(name));
         }
         return found.get();
     }
@@ -43,16 +43,16 @@ public final class VolumeViews {
                         .filter(volume -> request.getNamesCount() == 0
                                 || request.getNamesList().contains(volume.getName())),
                 volume -> PageCursor.of(volume.getName(), volume.getId()), this::view,
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
     private VolumeView view(NamedObject volume) {
         VolumeView.Builder view = VolumeView.newBuilder().setVolume(volume);
-        volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(node(holder)));
+        volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(nodeView(holder)));
         return view.build();
     }
 
-    private VolumeNode node(VolumeHolder holder) {
+    private VolumeNode nodeView(VolumeHolder holder) {
         Optional<Node> node = state.node(holder.getNodeId());
         return VolumeNode.newBuilder()
                 .setId(holder.getNodeId())
@@ -61,14 +61,14 @@ public final class VolumeViews {
                         .orElse(holder.getNodeId()))
                 .setRemoved(node.isEmpty())
                 .setState(node.map(Node::getState).orElse(NodeState.NODE_STATE_UNKNOWN))
-                .addAllUsers(VolumeRecords.users(holder).map(this::name).toList())
+                .addAllUsers(VolumeRecords.users(holder).map(this::slotName).toList())
                 .setDeleting(holder.getDeleting())
                 .setError(holder.getError())
                 .build();
     }
 
     /** Describes a volume that was lost with a node. Slots of removed services are omitted. */
-    public VolumeGone gone(NamedObject volume, String nodeId) {
+    public VolumeGone lostVolume(NamedObject volume, String nodeId) {
         return VolumeGone.newBuilder()
                 .setName(volume.getName())
                 .addAllUsers(VolumeRecords.holder(volume, nodeId)
@@ -77,13 +77,13 @@ public final class VolumeViews {
                         .filter(slot -> state.service(slot.getServiceId())
                                 .filter(service -> !service.getRemoved())
                                 .isPresent())
-                        .map(this::name)
+                        .map(this::slotName)
                         .toList())
                 .build();
     }
 
     /** Falls back to the service id if the service no longer exists. */
-    private String name(SlotKey slot) {
+    private String slotName(SlotKey slot) {
         return state.service(slot.getServiceId()).map(Service::getName).orElse(slot.getServiceId()) + '.'
                 + slot.getSlot();
     }

@@ -8,7 +8,7 @@ import java.util.List;
 final class CellCounter {
 
     /** Above this number, cells are drawn as a bar instead of individually. */
-    private static final int MOST_EACH = 24;
+    private static final int MAX_INDIVIDUAL_CELLS = 24;
 
     private CellCounter() {}
 
@@ -26,16 +26,16 @@ final class CellCounter {
                 case CELL_UNSPECIFIED, UNRECOGNIZED -> throw new IllegalArgumentException("no cell: " + cell);
             }
         }
-        return (cells.size() <= MOST_EACH ? counts.addAllEach(cells) : counts).build();
+        return (cells.size() <= MAX_INDIVIDUAL_CELLS ? counts.addAllEach(cells) : counts).build();
     }
 
-    static void add(Cells.Builder sum, Cells more) {
-        sum.setRuns(sum.getRuns() + more.getRuns())
-                .setOlder(sum.getOlder() + more.getOlder())
-                .setStarting(sum.getStarting() + more.getStarting())
-                .setWaiting(sum.getWaiting() + more.getWaiting())
-                .setFailed(sum.getFailed() + more.getFailed())
-                .setLost(sum.getLost() + more.getLost())
-                .setCompleted(sum.getCompleted() + more.getCompleted());
+    static void add(Cells.Builder sum, Cells other) {
+        sum.setRuns(sum.getRuns() + other.getRuns())
+                .setOlder(sum.getOlder() + other.getOlder())
+                .setStarting(sum.getStarting() + other.getStarting())
+                .setWaiting(sum.getWaiting() + other.getWaiting())
+                .setFailed(sum.getFailed() + other.getFailed())
+                .setLost(sum.getLost() + other.getLost())
+                .setCompleted(sum.getCompleted() + other.getCompleted());
     }
 }

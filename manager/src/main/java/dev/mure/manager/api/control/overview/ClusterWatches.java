@@ -27,36 +27,36 @@ import java.util.concurrent.TimeUnit;
  * and each one sends the difference from the last overview that its client received. Nothing is queued for a slow
  * client, writes wake no watcher, and without watchers nothing is computed or cached.
  */
-public final class ClusterWatches implements ControlMethods.Subject, AutoCloseable {
+public final class ClusterWatches implements ControlMethods.MethodGroup, AutoCloseable {
 
-    public static final Duration BEAT = Duration.ofSeconds(1);
+    public static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
     /**
      * Maximum wait for a leader to confirm the first snapshot. A stale snapshot is better than none, and the next one
      * follows soon.
      */
-    private static final Duration LEADER_WAIT = Duration.ofMillis(300);
+    private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofMillis(300);
 
     private final String selfId;
     private final ClusterReads reads;
     private final KnownLeader leadership;
     private final Quorum quorum;
-    private final Duration beat;
+    private final Duration interval;
     private final CountDownLatch closed = new CountDownLatch(1);
     private int watchers;
-    private Overview newest = Overview.NONE;
-    private Deadline nextBeat = Deadline.in(Duration.ZERO);
+    private Overview latest = Overview.NONE;
+    private Deadline nextRefresh = Deadline.after(Duration.ZERO);
 
     /**
      * Creates the handler.
      *
      * @param interval the time between two refreshes
      */
-    public ClusterWatches(String selfId, ClusterReads reads, KnownLeader leadership, Quorum quorum, Duration beat) {
+    public ClusterWatches(String selfId, ClusterReads reads, KnownLeader leadership, Quorum quorum, Duration interval) {
         this.selfId = selfId;
         this.reads = reads;
         this.leadership = leadership;
         this.quorum = quorum;
-        this.beat = beat;
+        this.interval = interval;
     }
 
     @Override
@@ -66,32 +66,32 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
 
     /** Starts streaming on a new thread, and returns immediately. */
     private void open(StreamObserver<WatchClusterResponse> out) {
-        BlockingCall<Void, WatchClusterResponse> client = BlockingCall.answering(out);
+        BlockingCall<Void, WatchClusterResponse> client = BlockingCall.serverStreaming(out);
         StreamThread.start("cluster-watch", () -> {
             try {
-                join();
+                register();
                 send(client);
             } catch (StatusException | RuntimeException e) {
                 client.fail(e);
             } catch (InterruptedException e) {
                 client.fail(Statuses.interrupted());
             } finally {
-                leave();
+                unregister();
             }
         });
     }
 
-    private synchronized void join() throws StatusException {
+    private synchronized void register() throws StatusException {
         if (++watchers > Limits.WATCHES) {
             throw Status.RESOURCE_EXHAUSTED.withDescription("this manager has " + Limits.WATCHES
                     + " clients that watch the cluster: end some, or watch at another manager").asException();
         }
     }
 
-    private synchronized void leave() {
+    private synchronized void unregister() {
         if (--watchers == 0) {
-            newest = Overview.NONE;
-            nextBeat = Deadline.in(Duration.ZERO);
+            latest = Overview.NONE;
+            nextRefresh = Deadline.after(Duration.ZERO);
         }
     }
 
@@ -104,46 +104,46 @@ public final class ClusterWatches implements ControlMethods.Subject, AutoCloseab
         if (quorum.leaderlessSince().isEmpty()) {
             catchUp();
         }
-        Overview known = Overview.NONE;
-        Look look;
+        Overview lastSent = Overview.NONE;
+        Tick tick;
         do {
-            look = look(known.equals(Overview.NONE));
-            Freshness freshness = Freshness.ofStream(quorum.leaderlessSince(), quorum.lost());
-            for (WatchClusterResponse message : OverviewChanges.between(known, look.overview)) {
-                client.write(freshness.on(message, look.overview.state(), look.overview.nowMillis()));
+            tick = refresh(lastSent.equals(Overview.NONE));
+            Freshness freshness = Freshness.ofStream(quorum.leaderlessSince(), quorum.lossReason());
+            for (WatchClusterResponse message : OverviewChanges.between(lastSent, tick.overview)) {
+                client.write(freshness.stamp(message, tick.overview.state(), tick.overview.nowMillis()));
             }
-            known = look.overview;
-        } while (!closed.await(look.next.left().toNanos(), TimeUnit.NANOSECONDS));
+            lastSent = tick.overview;
+        } while (!closed.await(tick.nextRefresh.remaining().toNanos(), TimeUnit.NANOSECONDS));
         throw Status.UNAVAILABLE.withDescription("this manager is stopping; watch at another").asException();
     }
 
     /** Waits for a linearizable read, so that a client sees its own recent writes. */
     private void catchUp() throws InterruptedException {
         try {
-            ClusterState _ = reads.linearizable(LEADER_WAIT);
+            ClusterState _ = reads.linearizable(LEADER_WAIT_TIMEOUT);
         } catch (StatusException e) {
             // Best effort: the messages report it if there is no leader.
         }
     }
 
-    private record Look(Overview overview, Deadline next) {}
+    private record Tick(Overview overview, Deadline nextRefresh) {}
 
     /**
      * Returns the shared overview, refreshing it if that is due.
      *
      * @param first true for a watcher's first message, which forces a refresh
      */
-    private synchronized Look look(boolean first) {
-        boolean due = nextBeat.isOver();
+    private synchronized Tick refresh(boolean first) {
+        boolean due = nextRefresh.isExpired();
         if (due) {
-            nextBeat = Deadline.in(beat);
+            nextRefresh = Deadline.after(interval);
         }
         if (due || first) {
             ClusterState state = reads.stale();
-            newest = newest.at(state, reads.nowMillis(),
-                    new Overview.Managers(selfId, leadership.leaderId().orElse(""), ManagerObserver.of(quorum, state)));
+            latest = latest.advanceTo(state, reads.nowMillis(),
+                    new Overview.ManagerView(selfId, leadership.leaderId().orElse(""), ManagerObserver.of(quorum, state)));
         }
-        return new Look(newest, nextBeat);
+        return new Tick(latest, nextRefresh);
     }
 
     /** Closes all watches; their clients can resume at another manager. */

@@ -35,12 +35,12 @@ final class Overview {
      * Cache lifetime for a service that has not converged. Its problems also change with time, and with the capacity
      * that other services leave.
      */
-    private static final long TROUBLED_MILLIS = 5_000;
+    private static final long UNCONVERGED_TTL_MILLIS = 5_000;
     /**
      * Cache lifetime for a converged service. Even its summary changes occasionally: a replacement that is being
      * prepared on another node becomes slow.
      */
-    private static final long AT_REST_MILLIS = 30_000;
+    private static final long CONVERGED_TTL_MILLIS = 30_000;
 
     static final Overview NONE = new Overview(ClusterState.empty(), 0, Map.of(), List.of(),
             ClusterSummary.getDefaultInstance());
@@ -50,7 +50,7 @@ final class Overview {
      *
      * @param leaderId empty if no leader is known
      */
-    record Managers(String selfId, String leaderId, ManagerObservations seen) {}
+    record ManagerView(String selfId, String leaderId, ManagerObservations observations) {}
 
     /**
      * The cached summary of a service.
@@ -58,16 +58,16 @@ final class Overview {
      * @param byNode the service's cells by node id
      * @param validUntilMillis the state time at which the entry expires, unless the service or a node changes earlier
      */
-    private record Found(ServiceSummary summary, Map<String, List<Cell>> byNode, long goodUntilMillis) {}
+    private record CachedSummary(ServiceSummary summary, Map<String, List<Cell>> byNode, long validUntilMillis) {}
 
     private final ClusterState state;
     private final long nowMillis;
     /** Keyed by id, ordered by name. */
-    private final Map<String, Found> services;
+    private final Map<String, CachedSummary> services;
     private final List<NodeSummary> nodes;
     private final ClusterSummary cluster;
 
-    private Overview(ClusterState state, long nowMillis, Map<String, Found> services, List<NodeSummary> nodes,
+    private Overview(ClusterState state, long nowMillis, Map<String, CachedSummary> services, List<NodeSummary> nodes,
             ClusterSummary cluster) {
         this.state = state;
         this.nowMillis = nowMillis;
@@ -99,60 +99,60 @@ final class Overview {
     }
 
     /** A removed service is listed only if its removal is stuck. */
-    private static List<ServiceSummary> listed(Map<String, Found> services) {
+    private static List<ServiceSummary> listed(Map<String, CachedSummary> services) {
         return services.values()
                 .stream()
-                .map(Found::summary)
+                .map(CachedSummary::summary)
                 .filter(service -> !service.getRemoved() || service.hasExplanation())
                 .toList();
     }
 
     /** Returns the overview of a later state. */
-    Overview at(ClusterState next, long nextMillis, Managers managers) {
-        Explanations explanations = new Explanations(next, nextMillis, managers.seen);
+    Overview advanceTo(ClusterState next, long nextMillis, ManagerView managers) {
+        Explanations explanations = new Explanations(next, nextMillis, managers.observations);
         ServiceSummaries summaries = new ServiceSummaries(next, nextMillis, explanations);
         // Any node change invalidates all cached summaries, because most services have or could have a task on any
         // node.
-        boolean sameAround = next.hasNodesOf(state) && next.hasObjectsOf(state);
-        Map<String, Found> found = new LinkedHashMap<>();
+        boolean sameNodesAndObjects = next.hasSameNodes(state) && next.hasSameObjects(state);
+        Map<String, CachedSummary> entries = new LinkedHashMap<>();
         Map<String, List<Cell>> cells = new HashMap<>();
         for (Service service : next.services().stream().sorted(Comparator.comparing(Service::getName)).toList()) {
-            Found known = services.get(service.getId());
-            Found now = known != null && sameAround && nextMillis < known.goodUntilMillis
-                    && next.hasServiceOf(state, service.getId()) ? known : find(summaries, service, nextMillis);
-            found.put(service.getId(), now);
-            now.byNode.forEach((node, its) -> cells.computeIfAbsent(node, _ -> new ArrayList<>()).addAll(its));
+            CachedSummary cached = services.get(service.getId());
+            CachedSummary entry = cached != null && sameNodesAndObjects && nextMillis < cached.validUntilMillis
+                    && next.hasSameService(state, service.getId()) ? cached : summarize(summaries, service, nextMillis);
+            entries.put(service.getId(), entry);
+            entry.byNode.forEach((node, nodeCells) -> cells.computeIfAbsent(node, _ -> new ArrayList<>()).addAll(nodeCells));
         }
         List<Node> byName = next.nodes().stream().sorted(Comparator.comparing(Node::getName)).toList();
         List<NodeSummary> nextNodes = byName.stream()
-                .map(node -> node(node, next.loadOn(node.getId()), cells.getOrDefault(node.getId(), List.of()),
-                        explanations.ofItself(node), managers))
+                .map(node -> nodeSummary(node, next.loadOn(node.getId()), cells.getOrDefault(node.getId(), List.of()),
+                        explanations.ofNodeOnly(node), managers))
                 .toList();
-        ClusterSummary.Builder sums = ClusterSummary.newBuilder()
+        ClusterSummary.Builder totals = ClusterSummary.newBuilder()
                 .setId(next.cluster().map(Cluster::getId).orElse(""))
                 .addAllExplanations(explanations.ofCluster())
-                .addAllManagers(byName.stream().filter(Node::hasManager).map(node -> manager(node, managers)).toList())
+                .addAllManagers(byName.stream().filter(Node::hasManager).map(node -> managerSummary(node, managers)).toList())
                 .setNodesInUse((int) byName.stream()
                         .filter(node -> node.hasDescription() && !node.getLeaving() && NodeUnavailability.of(node).isEmpty())
                         .count());
-        return new Overview(next, nextMillis, found, nextNodes, summed(sums, listed(found), nextNodes));
+        return new Overview(next, nextMillis, entries, nextNodes, withTotals(totals, listed(entries), nextNodes));
     }
 
-    private static Found find(ServiceSummaries summaries, Service service, long nowMillis) {
+    private static CachedSummary summarize(ServiceSummaries summaries, Service service, long nowMillis) {
         Map<String, List<Cell>> byNode = new HashMap<>();
         ServiceSummary summary =
                 summaries.of(service, (node, cell) -> byNode.computeIfAbsent(node, _ -> new ArrayList<>(2)).add(cell));
-        boolean atRest = summary.getGroup() == Group.GROUP_RUNS && !summary.hasExplanation() && !service.getRemoved();
-        return new Found(summary, byNode, nowMillis + (atRest ? AT_REST_MILLIS : TROUBLED_MILLIS));
+        boolean converged = summary.getGroup() == Group.GROUP_RUNS && !summary.hasExplanation() && !service.getRemoved();
+        return new CachedSummary(summary, byNode, nowMillis + (converged ? CONVERGED_TTL_MILLIS : UNCONVERGED_TTL_MILLIS));
     }
 
-    private static NodeSummary node(Node node, NodeLoad load, List<Cell> cells, List<Explanation> explanations,
-            Managers managers) {
-        boolean onlyManages = node.hasManager() && !node.hasDescription();
+    private static NodeSummary nodeSummary(Node node, NodeLoad load, List<Cell> cells, List<Explanation> explanations,
+            ManagerView managers) {
+        boolean managerOnly = node.hasManager() && !node.hasDescription();
         NodeSummary.Builder summary = NodeSummary.newBuilder()
                 .setId(node.getId())
                 .setName(node.getName())
-                .setState(onlyManages && isReachable(node, managers) ? NodeState.NODE_STATE_READY : node.getState())
+                .setState(managerOnly && isReachable(node, managers) ? NodeState.NODE_STATE_READY : node.getState())
                 .setAvailability(node.getAvailability())
                 .setManager(node.hasManager())
                 .setAgent(node.hasDescription())
@@ -166,7 +166,7 @@ final class Overview {
         return summary.setGroup(ServiceSummaries.group(summary.getExplanation(), Group.GROUP_RUNS)).build();
     }
 
-    private static ManagerSummary manager(Node node, Managers managers) {
+    private static ManagerSummary managerSummary(Node node, ManagerView managers) {
         return ManagerSummary.newBuilder()
                 .setNodeId(node.getId())
                 .setName(node.getName())
@@ -176,43 +176,43 @@ final class Overview {
                 .build();
     }
 
-    private static boolean isReachable(Node manager, Managers managers) {
-        return !managers.seen.silentSince().containsKey(manager.getId());
+    private static boolean isReachable(Node manager, ManagerView managers) {
+        return !managers.observations.unreachableSince().containsKey(manager.getId());
     }
 
-    private static ClusterSummary summed(ClusterSummary.Builder sums, List<ServiceSummary> services,
+    private static ClusterSummary withTotals(ClusterSummary.Builder totals, List<ServiceSummary> services,
             List<NodeSummary> nodes) {
         List<Group> groups = Stream.of(
                 services.stream().map(ServiceSummary::getGroup),
                 nodes.stream().map(NodeSummary::getGroup),
-                sums.getExplanationsList().stream().map(one -> ServiceSummaries.group(one, Group.GROUP_RUNS)))
-                .flatMap(some -> some)
+                totals.getExplanationsList().stream().map(explanation -> ServiceSummaries.group(explanation, Group.GROUP_RUNS)))
+                .flatMap(stream -> stream)
                 .toList();
-        sums.setBroken((int) groups.stream().filter(Group.GROUP_BROKEN::equals).count())
+        totals.setBroken((int) groups.stream().filter(Group.GROUP_BROKEN::equals).count())
                 .setWaiting((int) groups.stream().filter(Group.GROUP_WAITS::equals).count())
                 .setRollingOut((int) groups.stream().filter(Group.GROUP_ROLLING_OUT::equals).count())
                 .setServices(services.size());
         for (ServiceSummary service : services) {
-            CellCounter.add(sums.getCellsBuilder(), service.getCells());
+            CellCounter.add(totals.getCellsBuilder(), service.getCells());
             if (!service.getJob()) {
-                sums.setDesiredTasks(sums.getDesiredTasks() + service.getDesired())
-                        .setRunningTasks(sums.getRunningTasks() + service.getRunning());
+                totals.setDesiredTasks(totals.getDesiredTasks() + service.getDesired())
+                        .setRunningTasks(totals.getRunningTasks() + service.getRunning());
             }
         }
         for (NodeSummary node : nodes) {
             boolean busy = node.getCells().getRuns() + node.getCells().getOlder() + node.getCells().getStarting() > 0;
-            sums.setNodes(sums.getNodes() + (node.getAgent() ? 1 : 0))
-                    .setNodesWithTasks(sums.getNodesWithTasks() + (busy ? 1 : 0));
+            totals.setNodes(totals.getNodes() + (node.getAgent() ? 1 : 0))
+                    .setNodesWithTasks(totals.getNodesWithTasks() + (busy ? 1 : 0));
             if (node.getState() != NodeState.NODE_STATE_DOWN) {
-                add(sums.getCapacityBuilder(), node.getCapacity());
-                add(sums.getReservedBuilder(), node.getReserved());
+                add(totals.getCapacityBuilder(), node.getCapacity());
+                add(totals.getReservedBuilder(), node.getReserved());
             }
         }
-        return sums.build();
+        return totals.build();
     }
 
-    private static void add(ResourceAmounts.Builder sum, ResourceAmounts more) {
-        sum.setNanoCpus(sum.getNanoCpus() + more.getNanoCpus())
-                .setMemoryBytes(sum.getMemoryBytes() + more.getMemoryBytes());
+    private static void add(ResourceAmounts.Builder sum, ResourceAmounts other) {
+        sum.setNanoCpus(sum.getNanoCpus() + other.getNanoCpus())
+                .setMemoryBytes(sum.getMemoryBytes() + other.getMemoryBytes());
     }
 }

@@ -23,39 +23,39 @@ final class OverviewChanges {
     private OverviewChanges() {}
 
     /** Returns the difference as one or more messages. */
-    static List<WatchClusterResponse> between(Overview known, Overview next) {
+    static List<WatchClusterResponse> between(Overview previous, Overview next) {
         OverviewChanges changes = new OverviewChanges();
-        WatchClusterResponse.Builder first = changes.messages.getFirst().setWhole(known.equals(Overview.NONE));
-        if (first.getWhole() || !next.cluster().equals(known.cluster())) {
+        WatchClusterResponse.Builder first = changes.messages.getFirst().setWhole(previous.equals(Overview.NONE));
+        if (first.getWhole() || !next.cluster().equals(previous.cluster())) {
             first.setCluster(next.cluster());
         }
         first.addAllRemovedNodeIds(
-                changes.add(known.nodes(), next.nodes(), NodeSummary::getId, WatchClusterResponse.Builder::addNodes));
-        first.addAllRemovedServiceIds(changes.add(known.services(), next.services(), ServiceSummary::getId,
+                changes.add(previous.nodes(), next.nodes(), NodeSummary::getId, WatchClusterResponse.Builder::addNodes));
+        first.addAllRemovedServiceIds(changes.add(previous.services(), next.services(), ServiceSummary::getId,
                 WatchClusterResponse.Builder::addServices));
         return changes.messages.stream().map(WatchClusterResponse.Builder::build).toList();
     }
 
     /** Adds the summaries that are new or changed, and returns the ids of the removed ones. */
-    private <S extends Message> Iterable<String> add(List<S> known, List<S> next, Function<S, String> id,
+    private <S extends Message> Iterable<String> add(List<S> previous, List<S> next, Function<S, String> id,
             BiConsumer<WatchClusterResponse.Builder, S> adder) {
-        Map<String, S> left = new LinkedHashMap<>();
-        known.forEach(summary -> left.put(id.apply(summary), summary));
+        Map<String, S> unmatched = new LinkedHashMap<>();
+        previous.forEach(summary -> unmatched.put(id.apply(summary), summary));
         for (S summary : next) {
-            if (!summary.equals(left.remove(id.apply(summary)))) {
-                adder.accept(withRoomFor(summary), summary);
+            if (!summary.equals(unmatched.remove(id.apply(summary)))) {
+                adder.accept(messageFor(summary), summary);
             }
         }
-        return left.keySet();
+        return unmatched.keySet();
     }
 
-    private WatchClusterResponse.Builder withRoomFor(Message summary) {
-        if (bytes > 0 && bytes + MessageChunks.bytes(summary) > MessageChunks.MAX_BYTES) {
+    private WatchClusterResponse.Builder messageFor(Message summary) {
+        if (bytes > 0 && bytes + MessageChunks.encodedSize(summary) > MessageChunks.MAX_BYTES) {
             messages.getLast().setMore(true);
             messages.add(WatchClusterResponse.newBuilder());
             bytes = 0;
         }
-        bytes += MessageChunks.bytes(summary);
+        bytes += MessageChunks.encodedSize(summary);
         return messages.getLast();
     }
 }

@@ -32,7 +32,7 @@ import java.util.function.BiConsumer;
 /** Builds the summaries of services at one moment. */
 public final class ServiceSummaries {
 
-    private static final int MOST_WAITS = 3;
+    private static final int MAX_WAITS = 3;
 
     private final ClusterState state;
     private final long nowMillis;
@@ -64,7 +64,7 @@ public final class ServiceSummaries {
         ServiceSummary.Builder summary = ServiceSummary.newBuilder()
                 .setId(service.getId())
                 .setName(service.getName())
-                .setStack(StackLabel.in(service.getLabelsList()).orElse(""))
+                .setStack(StackLabel.stackOf(service.getLabelsList()).orElse(""))
                 .setImage(spec.getContainer().getImage())
                 .setRevision(service.getRevision())
                 .setGlobal(service.hasGlobal())
@@ -72,66 +72,66 @@ public final class ServiceSummaries {
                 .setRemoved(service.getRemoved())
                 .addAllPorts(service.getEndpoint().getPortsList())
                 .addAllHostPorts(spec.getPortsList());
-        count(service, summary, onNode);
-        List<Explanation> found = explanations.of(service);
-        if (!found.isEmpty()) {
-            summary.setExplanation(found.getFirst().toBuilder().clearNextTry().clearOthers())
-                    .setMoreExplanations(found.size() - 1);
+        countTasks(service, summary, onNode);
+        List<Explanation> serviceExplanations = explanations.of(service);
+        if (!serviceExplanations.isEmpty()) {
+            summary.setExplanation(serviceExplanations.getFirst().toBuilder().clearNextTry().clearOthers())
+                    .setMoreExplanations(serviceExplanations.size() - 1);
         }
-        Optional<Rollout> open = state.rollout(service.getId())
-                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout));
+        Optional<Rollout> activeRollout = state.rollout(service.getId())
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout));
         if (!service.getRemoved()) {
-            open.ifPresent(rollout -> summary.setRollout(rollout(service, rollout)));
-            summary.addAllOffered(offered(service, open, summary.getDesired()));
+            activeRollout.ifPresent(rollout -> summary.setRollout(rolloutSummary(service, rollout)));
+            summary.addAllOffered(availableActions(service, activeRollout, summary.getDesired()));
         }
-        boolean moves = open.isPresent() || summary.getCells().getStarting() > 0
+        boolean inProgress = activeRollout.isPresent() || summary.getCells().getStarting() > 0
         // Waiting is normal for a job, whose runs queue behind each other.
                 || (summary.getCells().getWaiting() > 0 && !service.hasJob());
-        return summary.setGroup(group(summary.getExplanation(), moves ? Group.GROUP_ROLLING_OUT : Group.GROUP_RUNS))
+        return summary.setGroup(group(summary.getExplanation(), inProgress ? Group.GROUP_ROLLING_OUT : Group.GROUP_RUNS))
                 .build();
     }
 
     /**
      * @param fallback the group to use if the explanation needs no attention
      */
-    static Group group(Explanation mostUrgent, Group otherwise) {
+    static Group group(Explanation mostUrgent, Group fallback) {
         return switch (mostUrgent.getUrgency()) {
             case URGENCY_BROKEN -> Group.GROUP_BROKEN;
             case URGENCY_WAITS -> Group.GROUP_WAITS;
-            case URGENCY_NOTE, URGENCY_UNSPECIFIED, UNRECOGNIZED -> otherwise;
+            case URGENCY_NOTE, URGENCY_UNSPECIFIED, UNRECOGNIZED -> fallback;
         };
     }
 
-    private void count(Service service, ServiceSummary.Builder summary, BiConsumer<String, Cell> onNode) {
-        List<Cell> each = new ArrayList<>();
+    private void countTasks(Service service, ServiceSummary.Builder summary, BiConsumer<String, Cell> onNode) {
+        List<Cell> slotCells = new ArrayList<>();
         int runningTasks = 0;
         int runningSlots = 0;
         for (Slot slot : Slot.allOf(state, service.getId())) {
-            String standing = slot.standing().map(Task::getId).orElse("");
-            int before = runningTasks;
+            String representativeId = slot.representative().map(Task::getId).orElse("");
+            int runningBefore = runningTasks;
             for (Task task : slot.tasks()) {
-                boolean runs = EffectiveTaskState.runs(state, task);
-                boolean stands = task.getId().equals(standing);
-                runningTasks += runs ? 1 : 0;
-                if (runs || stands) {
-                    Cell cell = cells.ofStanding(task);
+                boolean isRunning = EffectiveTaskState.isRunning(state, task);
+                boolean representative = task.getId().equals(representativeId);
+                runningTasks += isRunning ? 1 : 0;
+                if (isRunning || representative) {
+                    Cell cell = cells.ofRepresentative(task);
                     onNode.accept(task.getNodeId(), cell);
-                    if (stands) {
-                        each.add(cell);
+                    if (representative) {
+                        slotCells.add(cell);
                     }
                 }
             }
-            runningSlots += runningTasks > before && !standing.isEmpty() ? 1 : 0;
+            runningSlots += runningTasks > runningBefore && !representativeId.isEmpty() ? 1 : 0;
         }
         int desired = service.getRemoved()
                 ? 0
-                : service.hasGlobal() ? each.size() : service.getReplicated().getReplicas();
-        each.addAll(Collections.nCopies(Math.max(0, desired - each.size()), Cell.CELL_WAITING));
+                : service.hasGlobal() ? slotCells.size() : service.getReplicated().getReplicas();
+        slotCells.addAll(Collections.nCopies(Math.max(0, desired - slotCells.size()), Cell.CELL_WAITING));
         int running = Math.min(desired, runningSlots);
-        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running).setCells(CellCounter.of(each));
+        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running).setCells(CellCounter.of(slotCells));
     }
 
-    private RolloutSummary rollout(Service service, Rollout rollout) {
+    private RolloutSummary rolloutSummary(Service service, Rollout rollout) {
         RolloutView view = new RolloutViews(state, nowMillis).of(service, rollout);
         RolloutSummary.Builder summary = RolloutSummary.newBuilder()
                 .setState(rollout.getState())
@@ -139,28 +139,28 @@ public final class ServiceSummaries {
                 .setFromRevision(rollout.getFromRevision())
                 .setSlots(view.getSlots())
                 .setDone(view.getDone())
-                .addAllWaits(view.getWaitsList().stream().limit(MOST_WAITS).toList());
+                .addAllWaits(view.getWaitsList().stream().limit(MAX_WAITS).toList());
         if (view.hasEstimate()) {
             summary.setEstimate(Durations.fromSeconds(Math.ceilDiv(Durations.toMillis(view.getEstimate()), 1_000)));
         }
         return summary.build();
     }
 
-    private List<Action.Kind> offered(Service service, Optional<Rollout> open, int slots) {
-        List<Action.Kind> offered = new ArrayList<>();
-        open.ifPresent(rollout -> {
-            offered.addAll(RolloutStates.paused(rollout)
+    private List<Action.Kind> availableActions(Service service, Optional<Rollout> activeRollout, int slots) {
+        List<Action.Kind> actions = new ArrayList<>();
+        activeRollout.ifPresent(rollout -> {
+            actions.addAll(RolloutStates.isPaused(rollout)
                     ? List.of(Action.Kind.RESUME, Action.Kind.STEP)
                     : List.of(Action.Kind.PAUSE));
-            if (Stage.ahead(rollout, rollout.getPolicy(), slots).stream().anyMatch(stage -> stage.slots() < slots)) {
-                offered.add(Action.Kind.PROMOTE);
+            if (Stage.upcoming(rollout, rollout.getPolicy(), slots).stream().anyMatch(stage -> stage.slots() < slots)) {
+                actions.add(Action.Kind.PROMOTE);
             }
         });
-        if (!service.hasJob() && open.filter(RolloutStates::rollback).isEmpty()
+        if (!service.hasJob() && activeRollout.filter(RolloutStates::isRollback).isEmpty()
                 && Rollback.target(state, service).isPresent()) {
-            open.ifPresent(_ -> offered.add(Action.Kind.ABORT));
-            offered.add(Action.Kind.ROLL_BACK);
+            activeRollout.ifPresent(_ -> actions.add(Action.Kind.ABORT));
+            actions.add(Action.Kind.ROLL_BACK);
         }
-        return offered;
+        return actions;
     }
 }

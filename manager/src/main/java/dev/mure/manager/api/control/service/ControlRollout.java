@@ -47,23 +47,23 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
         return switch (request.getActionCase()) {
             case PAUSE -> RolloutControl.pause(pending, service, nowMillis);
             case RESUME -> RolloutControl.resume(pending, service, nowMillis);
-            case STEP -> RolloutControl.step(pending, service, slots(request.getStep()), nowMillis);
+            case STEP -> RolloutControl.step(pending, service, validatedSlots(request.getStep()), nowMillis);
             case PROMOTE -> RolloutControl.promote(pending, service, nowMillis);
             case ABORT -> abort(pending, service, nowMillis);
-            case SET -> RolloutControl.set(pending, service, changes(request.getSet()));
+            case SET -> RolloutControl.set(pending, service, validatedChanges(request.getSet()));
             case ACTION_NOT_SET -> throw new RejectedException(RejectedException.Kind.INVALID,
                     "action: say what to do with the rollout: pause, resume, step, promote, abort or set");
         };
     }
 
-    private static int slots(StepRollout step) throws RejectedException {
+    private static int validatedSlots(StepRollout step) throws RejectedException {
         int slots = step.getSlots();
         RequestChecks.require(slots >= 1 && slots <= SpecValidation.MAX_REPLICAS, "step: "
                 + Integer.toUnsignedString(slots) + " slots are not possible: use 1 to " + SpecValidation.MAX_REPLICAS);
         return slots;
     }
 
-    private static SetRollout changes(SetRollout changes) throws RejectedException {
+    private static SetRollout validatedChanges(SetRollout changes) throws RejectedException {
         RequestChecks.requireValid(() -> new UpdateConfigValidation("").check(changes));
         return SpecDefaults.complete(changes);
     }
@@ -80,7 +80,7 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
     static List<Mutation> mutationsOf(Outcome outcome) throws RejectedException {
         return switch (outcome) {
             case Outcome.Changed(List<Mutation> mutations) -> mutations;
-            case Outcome.Refused(String reason) -> throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, reason);
+            case Outcome.Rejected(String reason) -> throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, reason);
         };
     }
 }

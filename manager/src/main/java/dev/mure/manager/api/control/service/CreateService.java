@@ -39,7 +39,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
     @Override
     public DecisionResult<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
-        login.requireFor(spec.getTask());
+        login.validateFor(spec.getTask());
         if (pending.cluster().isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
         }
@@ -47,22 +47,22 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
                     "name conflicts with an existing object: service " + spec.getName() + " already exists");
         }
-        ResolvedSpec.requireVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
+        ResolvedSpec.requireCompatibleVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
         ServiceSpec full = SpecDefaults.complete(ResolvedSpec.of(pending, id, spec));
-        SentFields fields = sent.map(given -> SentFields.of(pending, spec, given, full)).orElse(SentFields.NONE);
-        Service service = StoredSpec.into(fields.into(Service.newBuilder()).setId(id).setName(full.getName()), full)
+        SentFields fields = sent.map(sentSpec -> SentFields.of(pending, spec, sentSpec, full)).orElse(SentFields.NONE);
+        Service service = StoredSpec.copyInto(fields.storeIn(Service.newBuilder()).setId(id).setName(full.getName()), full)
                 .setRevision(1)
                 .build();
-        Revision revision = fields.into(Revision.newBuilder())
+        Revision revision = fields.storeIn(Revision.newBuilder())
                 .setServiceId(id)
                 .setNumber(1)
                 .setTask(full.getTask())
                 .setImageDigest(image.digest().orElse(""))
                 .setHostnameIsNodeName(ExpandedSpec.hostnameIsNodeName(Optional.empty(), full.getTask()))
                 .build();
-        List<Mutation> mutations = new ArrayList<>(login.kept(id));
+        List<Mutation> mutations = new ArrayList<>(login.storeMutations(id));
         mutations.add(Mutation.newBuilder().setPutRevision(
-                image.describe(revision, Optional.empty(), ImageChoice.IMAGE_CHOICE_UNSPECIFIED)).build());
+                image.withDetails(revision, Optional.empty(), ImageChoice.IMAGE_CHOICE_UNSPECIFIED)).build());
         mutations.add(Mutation.newBuilder().setPutService(service).build());
         return new DecisionResult<>(mutations, Optional.empty(), CreateServiceResponse.newBuilder()
                 .setId(id)

@@ -25,9 +25,9 @@ import java.util.Optional;
 final class ImageLookup {
 
     /** The feature level from which agents respond to queries. */
-    private static final int ANSWERING = 4;
+    private static final int MIN_FEATURE_LEVEL = 4;
     /** Engines themselves time out after 25 s. */
-    private static final Duration LONGEST = Duration.ofSeconds(8);
+    private static final Duration MAX_TIMEOUT = Duration.ofSeconds(8);
     private static final int MAX_AGENTS = 2;
 
     private final AgentQueries agents;
@@ -43,7 +43,7 @@ final class ImageLookup {
      * @param error the reason why the lookup failed; empty on success
      * @param rejectedByRegistry true if the registry rejected the image, so that another engine would fail too
      */
-    private record Outcome(String digest, String trouble, boolean byRegistry) {
+    private record Outcome(String digest, String error, boolean rejectedByRegistry) {
 
         static final Outcome BY_NAME = new Outcome("", "", false);
     }
@@ -55,19 +55,19 @@ final class ImageLookup {
      * @param timeLeft the caller's remaining time, half of which is reserved for later steps
      * @throws RejectedException if the registry rejects the image
      */
-    ResolvedImage find(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
+    ResolvedImage resolve(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws RejectedException, InterruptedException {
-        Outcome outcome = ask(state, task, login, timeLeft);
-        if (outcome.byRegistry()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.trouble()
+        Outcome outcome = queryAgents(state, task, login, timeLeft);
+        if (outcome.rejectedByRegistry()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.error()
                     + "; nothing was changed (--no-resolve-image goes on without looking)");
         }
-        return outcome.trouble().isEmpty()
-                ? new ResolvedImage(Optional.of(outcome.digest()).filter(text -> !text.isEmpty()), List.of())
+        return outcome.error().isEmpty()
+                ? new ResolvedImage(Optional.of(outcome.digest()).filter(value -> !value.isEmpty()), List.of())
                 : ResolvedImage
                         .warning("image " + task.getContainer().getImage() + " could not be accessed on a registry"
                                 + " to record its digest: all nodes will run what the first of them finds ("
-                                + outcome.trouble() + ")");
+                                + outcome.error() + ")");
     }
 
     /**
@@ -78,14 +78,14 @@ final class ImageLookup {
      */
     ResolvedImage refresh(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, String pinned,
             Duration timeLeft) throws InterruptedException {
-        Outcome outcome = ask(state, task, login, timeLeft);
-        if (outcome.trouble().isEmpty()) {
+        Outcome outcome = queryAgents(state, task, login, timeLeft);
+        if (outcome.error().isEmpty()) {
             return new ResolvedImage(Optional.of(outcome.digest()), List.of());
         }
         return pinned.isEmpty()
                 ? ResolvedImage.NONE
                 : ResolvedImage.warning("image " + task.getContainer().getImage() + " could not be looked up, so the"
-                        + " new tasks run the same image as before, " + pinned + " (" + outcome.trouble() + ")");
+                        + " new tasks run the same image as before, " + pinned + " (" + outcome.error() + ")");
     }
 
     /**
@@ -95,50 +95,50 @@ final class ImageLookup {
      */
     String digest(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws RejectedException, InterruptedException {
-        Outcome outcome = ask(state, task, login, timeLeft);
-        if (!outcome.trouble().isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.trouble());
+        Outcome outcome = queryAgents(state, task, login, timeLeft);
+        if (!outcome.error().isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.error());
         }
         return outcome.digest();
     }
 
-    private Outcome ask(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
+    private Outcome queryAgents(ClusterState state, TaskSpec task, Optional<RegistryLogin> login, Duration timeLeft)
             throws InterruptedException {
         String image = task.getContainer().getImage();
         if (image.indexOf('@') >= 0 || state.nodes().stream().noneMatch(ImageDetailsQuery::hasEngine)) {
             return Outcome.BY_NAME;
         }
-        LookUpImage.Builder wanted = LookUpImage.newBuilder().setImage(image);
-        login.ifPresent(wanted::setLogin);
-        AgentQuestion question = AgentQuestion.newBuilder().setLookUpImage(wanted).build();
+        LookUpImage.Builder request = LookUpImage.newBuilder().setImage(image);
+        login.ifPresent(request::setLogin);
+        AgentQuestion query = AgentQuestion.newBuilder().setLookUpImage(request).build();
         Duration half = timeLeft.dividedBy(2);
-        Deadline end = Deadline.in(half.compareTo(LONGEST) < 0 ? half : LONGEST);
-        String why = "no node that may run it can be asked";
+        Deadline deadline = Deadline.after(half.compareTo(MAX_TIMEOUT) < 0 ? half : MAX_TIMEOUT);
+        String lastFailure = "no node that may run it can be asked";
         for (Node node : candidates(state, task)) {
-            if (end.isOver()) {
+            if (deadline.isExpired()) {
                 break;
             }
             try {
-                return outcome(agents.ask(node.getId(), question, end.left()));
+                return toOutcome(agents.query(node.getId(), query, deadline.remaining()));
             } catch (StatusException e) {
-                why = e.getStatus().getDescription() == null
+                lastFailure = e.getStatus().getDescription() == null
                         ? "node " + node.getName() + " does not answer"
                         : e.getStatus().getDescription();
             }
         }
-        return new Outcome("", why, false);
+        return new Outcome("", lastFailure, false);
     }
 
     private static List<Node> candidates(ClusterState state, TaskSpec task) {
-        return ImageDetailsQuery.engines(state, task.getPlacement(), ANSWERING)
+        return ImageDetailsQuery.engineNodes(state, task.getPlacement(), MIN_FEATURE_LEVEL)
                 .filter(node -> node.getAvailability() == Node.Availability.ACTIVE)
                 .limit(MAX_AGENTS)
                 .toList();
     }
 
-    private static Outcome outcome(AgentAnswer answer) {
-        return answer.hasImageFound()
-                ? new Outcome(answer.getImageFound().getDigest(), "", false)
-                : new Outcome("", answer.getError(), answer.getFailure() == FailureKind.FAILURE_KIND_IMAGE);
+    private static Outcome toOutcome(AgentAnswer response) {
+        return response.hasImageFound()
+                ? new Outcome(response.getImageFound().getDigest(), "", false)
+                : new Outcome("", response.getError(), response.getFailure() == FailureKind.FAILURE_KIND_IMAGE);
     }
 }

@@ -53,8 +53,8 @@ import java.util.stream.Stream;
 public final class ImageResolver {
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
-    private static final String SERVICE_OVERRIDE = "mure's --no-resolve-image";
-    private static final String STACK_OVERRIDE = "--resolve-image never";
+    private static final String SERVICE_OVERRIDE_FLAG = "mure's --no-resolve-image";
+    private static final String STACK_OVERRIDE_FLAG = "--resolve-image never";
 
     private final ClusterReads reads;
     private final AgentQueries agents;
@@ -66,57 +66,57 @@ public final class ImageResolver {
         this.lookup = new ImageLookup(agents);
     }
 
-    ResolvedImage of(CreateServiceRequest request) throws RejectedException, InterruptedException {
+    ResolvedImage resolve(CreateServiceRequest request) throws RejectedException, InterruptedException {
         boolean lookUp = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP;
         ClusterState state = reads.stale();
         if (!(lookUp || request.getRefreshImage())
-                || IdempotentRequest.answered(state, ControlGrpc.getCreateServiceMethod(), request)) {
+                || IdempotentRequest.isRecorded(state, ControlGrpc.getCreateServiceMethod(), request)) {
             return ResolvedImage.NONE;
         }
-        ImageRequest wanted = checked(state, request.getSpec(), login(request).login(), Optional.empty());
+        ImageRequest imageRequest = validatedRequest(state, request.getSpec(), login(request).login(), Optional.empty());
         ResolvedImage image = lookUp
-                ? find(wanted, request.getImageDigest())
-                : lookup.refresh(state, wanted.task(), wanted.login(), "", LeaderForwarding.timeLeft());
+                ? resolveDigest(imageRequest, request.getImageDigest())
+                : lookup.refresh(state, imageRequest.task(), imageRequest.login(), "", LeaderForwarding.timeLeft());
         // An imported service is known to run on its nodes, so skip the check.
-        return request.hasArrival() ? image : inspect(wanted, image, "", survey(state), SERVICE_OVERRIDE);
+        return request.hasArrival() ? image : checkImage(imageRequest, image, "", newDetailsQuery(state), SERVICE_OVERRIDE_FLAG);
     }
 
-    ResolvedImage of(UpdateServiceRequest request) throws RejectedException, InterruptedException {
+    ResolvedImage resolve(UpdateServiceRequest request) throws RejectedException, InterruptedException {
         ImageChoice choice = request.getImageChoice();
         ClusterState state = reads.stale();
         if ((choice == ImageChoice.IMAGE_CHOICE_UNSPECIFIED && !request.getRefreshImage())
-                || IdempotentRequest.answered(state, ControlGrpc.getUpdateServiceMethod(), request)) {
+                || IdempotentRequest.isRecorded(state, ControlGrpc.getUpdateServiceMethod(), request)) {
             return ResolvedImage.NONE;
         }
         boolean lookUp = choice == ImageChoice.IMAGE_CHOICE_LOOK_UP;
-        ResolvedImage given =
-                lookUp && !request.getImageDigest().isEmpty() ? given(request.getImageDigest()) : ResolvedImage.NONE;
+        ResolvedImage supplied =
+                lookUp && !request.getImageDigest().isEmpty() ? fromDigest(request.getImageDigest()) : ResolvedImage.NONE;
         if (Caller.current().kind() == Caller.Kind.READER) {
-            return lookUp && given.digest().isEmpty()
+            return lookUp && supplied.digest().isEmpty()
                     ? ResolvedImage
                             .warning("the image was not looked up: only who may update a service may ask registries")
-                    : given;
+                    : supplied;
         }
         Service service = ObjectLookup.service(state, request.getService());
-        Optional<Revision> next = newRevision(state, service, request, given);
-        if (next.isEmpty() && (!lookUp || given.digest().isPresent())) {
+        Optional<Revision> next = newRevision(state, service, request, supplied);
+        if (next.isEmpty() && (!lookUp || supplied.digest().isPresent())) {
             // Scaling and similar updates must work without a registry.
-            return given;
+            return supplied;
         }
         String name = request.getSpec().getTask().getContainer().getImage();
-        ImageRequest wanted = checked(state, request.getSpec(),
+        ImageRequest imageRequest = validatedRequest(state, request.getSpec(),
                 login(request).login().or(() -> ServiceLogins.find(state, service.getId(), name)),
                 state.currentRevision(service));
-        String kept = lookUp ? "" : next.orElseThrow().getImageDigest();
+        String pinnedDigest = lookUp ? "" : next.orElseThrow().getImageDigest();
         ResolvedImage image = ResolvedImage.NONE;
         if (lookUp) {
-            image = find(wanted, request.getImageDigest());
-        } else if (request.getRefreshImage() && wanted.current()
+            image = resolveDigest(imageRequest, request.getImageDigest());
+        } else if (request.getRefreshImage() && imageRequest.current()
                 .filter(current -> CurrentSpec.replacesAllTasks(current.getTask(), next.orElseThrow().getTask()))
                 .isPresent()) {
-            image = lookup.refresh(state, wanted.task(), wanted.login(), kept, LeaderForwarding.timeLeft());
+            image = lookup.refresh(state, imageRequest.task(), imageRequest.login(), pinnedDigest, LeaderForwarding.timeLeft());
         }
-        return inspect(wanted, image, kept, survey(state), SERVICE_OVERRIDE);
+        return checkImage(imageRequest, image, pinnedDigest, newDetailsQuery(state), SERVICE_OVERRIDE_FLAG);
     }
 
     /**
@@ -124,18 +124,18 @@ public final class ImageResolver {
      * rejected.
      */
     private static Optional<Revision> newRevision(ClusterState state, Service service, UpdateServiceRequest request,
-            ResolvedImage given) {
+            ResolvedImage supplied) {
         // Skip the version checks: this state may be slightly behind the one that the client has read.
-        UpdateServiceRequest trial =
+        UpdateServiceRequest dryRun =
                 request.toBuilder().setSpecVersion(service.getSpecVersion()).clearIfRevision().build();
         try {
-            DecisionResult<UpdateServiceResponse> decided = new UpdateService(trial, given).decide(state, state.clockMillis());
-            return decided.mutations().stream()
+            DecisionResult<UpdateServiceResponse> result = new UpdateService(dryRun, supplied).decide(state, state.clockMillis());
+            return result.mutations().stream()
                     .map(Mutation::getPutRevision)
-                    .filter(revision -> decided.answer().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION
-                            && revision.getNumber() == decided.answer().getRevision())
+                    .filter(revision -> result.response().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION
+                            && revision.getNumber() == result.response().getRevision())
                     .findFirst();
-        } catch (RejectedException refusal) {
+        } catch (RejectedException rejection) {
             return Optional.empty();
         }
     }
@@ -144,20 +144,20 @@ public final class ImageResolver {
      * Resolves a stack's images, keyed by service name. The lookups run concurrently, because some registries take
      * seconds.
      */
-    public Map<String, ResolvedImage> of(DeployStackRequest request) throws RejectedException, InterruptedException {
+    public Map<String, ResolvedImage> resolve(DeployStackRequest request) throws RejectedException, InterruptedException {
         ClusterState state = reads.stale();
         if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_UNSPECIFIED
-                || IdempotentRequest.answered(state, ControlGrpc.getDeployStackMethod(), request)) {
+                || IdempotentRequest.isRecorded(state, ControlGrpc.getDeployStackMethod(), request)) {
             return Map.of();
         }
         Duration timeLeft = LeaderForwarding.timeLeft();
-        ImageDetailsQuery survey = survey(state);
+        ImageDetailsQuery detailsQuery = newDetailsQuery(state);
         Map<String, Future<ResolvedImage>> lookups = new LinkedHashMap<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             for (StackService service : request.getStack().getServicesList()) {
-                if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || isNew(state, service.getSpec())) {
+                if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || hasNewImage(state, service.getSpec())) {
                     lookups.put(service.getSpec().getName(),
-                            threads.submit(() -> of(state, service, survey, timeLeft)));
+                            executor.submit(() -> resolve(state, service, detailsQuery, timeLeft)));
                 }
             }
         }
@@ -166,8 +166,8 @@ public final class ImageResolver {
             try {
                 images.put(lookup.getKey(), lookup.getValue().get());
             } catch (ExecutionException e) {
-                if (e.getCause() instanceof RejectedException refusal) {
-                    throw refusal.about("service " + ObjectLookup.plain(lookup.getKey()));
+                if (e.getCause() instanceof RejectedException rejection) {
+                    throw rejection.withPrefix("service " + ObjectLookup.formatReference(lookup.getKey()));
                 }
                 throw new IllegalStateException(e.getCause());
             }
@@ -175,38 +175,38 @@ public final class ImageResolver {
         return images;
     }
 
-    private static boolean isNew(ClusterState state, ServiceSpec spec) {
+    private static boolean hasNewImage(ClusterState state, ServiceSpec spec) {
         return state.serviceByName(spec.getName())
                 .flatMap(state::currentRevision)
-                .filter(revision -> ImageName.same(revision.getTask().getContainer().getImage(),
+                .filter(revision -> ImageName.isSameImage(revision.getTask().getContainer().getImage(),
                         spec.getTask().getContainer().getImage()))
                 .isEmpty();
     }
 
-    private ResolvedImage of(ClusterState state, StackService service, ImageDetailsQuery survey, Duration timeLeft)
+    private ResolvedImage resolve(ClusterState state, StackService service, ImageDetailsQuery detailsQuery, Duration timeLeft)
             throws RejectedException, InterruptedException {
         ServiceSpec spec = service.getSpec();
-        Optional<Service> known = state.serviceByName(spec.getName());
+        Optional<Service> existing = state.serviceByName(spec.getName());
         Optional<RegistryLogin> login = service.hasRegistryLogin()
                 ? Optional.of(service.getRegistryLogin())
-                : known.flatMap(
+                : existing.flatMap(
                         found -> ServiceLogins.find(state, found.getId(), spec.getTask().getContainer().getImage()));
-        ImageRequest wanted = checked(state, spec, login, known.flatMap(state::currentRevision));
-        return inspect(wanted, lookup.find(state, spec.getTask(), login, timeLeft), "", survey, STACK_OVERRIDE);
+        ImageRequest imageRequest = validatedRequest(state, spec, login, existing.flatMap(state::currentRevision));
+        return checkImage(imageRequest, lookup.resolve(state, spec.getTask(), login, timeLeft), "", detailsQuery, STACK_OVERRIDE_FLAG);
     }
 
-    private static ResolvedImage inspect(ImageRequest wanted, ResolvedImage image, String kept, ImageDetailsQuery survey,
-            String override) throws RejectedException, InterruptedException {
-        ImageCheck.Result result = ImageCheck.run(wanted, image.digest().orElse(kept), survey, override);
+    private static ResolvedImage checkImage(ImageRequest imageRequest, ResolvedImage image, String pinnedDigest, ImageDetailsQuery detailsQuery,
+            String overrideFlag) throws RejectedException, InterruptedException {
+        ImageCheck.Result result = ImageCheck.run(imageRequest, image.digest().orElse(pinnedDigest), detailsQuery, overrideFlag);
         return new ResolvedImage(image.digest(),
                 Stream.concat(image.warnings().stream(), result.warning().stream()).toList(), result.details());
     }
 
-    private ImageDetailsQuery survey(ClusterState state) {
+    private ImageDetailsQuery newDetailsQuery(ClusterState state) {
         return new ImageDetailsQuery(agents, state, LeaderForwarding.timeLeft());
     }
 
-    private static ResolvedImage given(String digest) throws RejectedException {
+    private static ResolvedImage fromDigest(String digest) throws RejectedException {
         RequestChecks.require(DIGEST.matcher(digest).matches(),
                 "image digest: expected sha256: and 64 hexadecimal digits");
         return new ResolvedImage(Optional.of(digest), List.of());
@@ -219,10 +219,10 @@ public final class ImageResolver {
         ClusterState state = reads.stale();
         Optional<RegistryLogin> login =
                 request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty();
-        new RequestLogin(login).requireFor(task);
+        new RequestLogin(login).validateFor(task);
         return LookUpImageResponse.newBuilder()
                 .setDigest(lookup.digest(state, task,
-                        login.or(() -> ServiceLogins.ofAny(state, request.getImage())), LeaderForwarding.timeLeft()))
+                        login.or(() -> ServiceLogins.findInAnyService(state, request.getImage())), LeaderForwarding.timeLeft()))
                 .build();
     }
 
@@ -236,19 +236,19 @@ public final class ImageResolver {
                 request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
     }
 
-    private static ImageRequest checked(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login,
+    private static ImageRequest validatedRequest(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login,
             Optional<Revision> current) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
-        new RequestLogin(login).requireFor(spec.getTask());
+        new RequestLogin(login).validateFor(spec.getTask());
         return new ImageRequest(state, spec, login, current);
     }
 
     /**
      * @param digest the digest that the client has resolved itself; may be empty
      */
-    private ResolvedImage find(ImageRequest wanted, String digest) throws RejectedException, InterruptedException {
+    private ResolvedImage resolveDigest(ImageRequest imageRequest, String digest) throws RejectedException, InterruptedException {
         return digest.isEmpty()
-                ? lookup.find(wanted.state(), wanted.task(), wanted.login(), LeaderForwarding.timeLeft())
-                : given(digest);
+                ? lookup.resolve(imageRequest.state(), imageRequest.task(), imageRequest.login(), LeaderForwarding.timeLeft())
+                : fromDigest(digest);
     }
 }

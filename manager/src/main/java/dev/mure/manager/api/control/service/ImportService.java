@@ -44,22 +44,22 @@ public record ImportService(CreateService creation, Arrival arrival) implements 
         RequestChecks.require(service.hasGlobal() || arrival.getNodeIdsCount() == service.getReplicated().getReplicas(),
                 "arrival: expected one node for each replica");
         for (String node : new TreeSet<>(arrival.getNodeIdsList())) {
-            requireFit(pending, node);
+            requireEligibleNode(pending, node);
         }
         ImportedData.of(next, service)
                 .forEach(volume -> mutations.add(Mutation.newBuilder().setPutObject(volume).build()));
-        return new DecisionResult<>(mutations, Optional.empty(), created.answer());
+        return new DecisionResult<>(mutations, Optional.empty(), created.response());
     }
 
-    private void requireFit(ClusterState state, String nodeId) throws RejectedException {
+    private void requireEligibleNode(ClusterState state, String nodeId) throws RejectedException {
         Node node = state.node(nodeId).orElseThrow(
-                () -> new RejectedException(RejectedException.Kind.NOT_FOUND, "arrival: no node has the id " + ObjectLookup.plain(nodeId)));
-        String trouble = node.getDescription().getNetworks().getTrouble();
-        if (!trouble.isEmpty() && !TaskNetworks.of(creation.spec().getTask()).isEmpty()) {
+                () -> new RejectedException(RejectedException.Kind.NOT_FOUND, "arrival: no node has the id " + ObjectLookup.formatReference(nodeId)));
+        String problem = node.getDescription().getNetworks().getTrouble();
+        if (!problem.isEmpty() && !TaskNetworks.of(creation.spec().getTask()).isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    "it runs on " + node.getName() + ", which can't take part in Mure's networks: " + trouble);
+                    "it runs on " + node.getName() + ", which can't take part in Mure's networks: " + problem);
         }
-        Optional<String> unmet = Constraints.of(creation.spec().getTask().getPlacement()).unmetBy(node);
+        Optional<String> unmet = Constraints.of(creation.spec().getTask().getPlacement()).firstUnmetBy(node);
         if (unmet.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "it runs on " + node.getName()
                     + ", which in Mure does not meet the constraint " + unmet.get()

@@ -26,20 +26,20 @@ import java.util.stream.Stream;
 final class IngressPorts {
 
     /** Docker's range for automatically assigned ports. */
-    private static final int FIRST_FREE = 30_000;
-    private static final int LAST_FREE = 32_767;
+    private static final int MIN_DYNAMIC_PORT = 30_000;
+    private static final int MAX_DYNAMIC_PORT = 32_767;
 
     private final PortClaims claims = new PortClaims();
     /** Ports that other processes on the nodes are using. */
-    private final Set<HostPort> others = new HashSet<>();
+    private final Set<HostPort> usedByOtherProcesses = new HashSet<>();
 
-    private final Map<Integer, String> ofMure;
+    private final Map<Integer, String> reserved;
 
     private IngressPorts(ClusterState state, String serviceId) {
-        ofMure = ReservedPorts.of(state);
+        reserved = ReservedPorts.of(state);
         state.nodes().stream()
                 .flatMap(node -> node.getDescription().getClosedPortsList().stream())
-                .forEach(closed -> others.add(new HostPort(closed.getProtocol(), closed.getNumber())));
+                .forEach(closed -> usedByOtherProcesses.add(new HostPort(closed.getProtocol(), closed.getNumber())));
         for (Service service : state.services()) {
             if (!service.getRemoved() && !service.getId().equals(serviceId)) {
                 claims.add(service.getName(), service.getEndpoint().getPortsList(), state.currentRevision(service)
@@ -55,46 +55,46 @@ final class IngressPorts {
      * @param serviceId the id of the spec's service
      * @throws RejectedException if another service has one of the ports
      */
-    static ServiceSpec settle(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
+    static ServiceSpec assign(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (spec.getEndpoint().getPortsCount() == 0 && spec.getTask().getPortsCount() == 0) {
             return spec;
         }
         IngressPorts ports = new IngressPorts(state, serviceId);
-        Optional<String> taken = ports.taken(spec);
-        if (taken.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, "publish: " + taken.get() + ": choose another one");
+        Optional<String> conflict = ports.findConflict(spec);
+        if (conflict.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.INVALID, "publish: " + conflict.get() + ": choose another one");
         }
-        ports.refuseThoseOfMure(state, serviceId, spec);
+        ports.rejectReservedPorts(state, serviceId, spec);
         if (spec.getEndpoint().getPortsCount() == 0) {
             return spec;
         }
-        List<IngressPort> before = state.service(serviceId).map(service -> service.getEndpoint().getPortsList())
+        List<IngressPort> previous = state.service(serviceId).map(service -> service.getEndpoint().getPortsList())
                 .orElse(List.of());
-        return ports.numbered(spec, before);
+        return ports.assignNumbers(spec, previous);
     }
 
     /**
      * Rejects ports that Mure itself uses. A service may keep one that it already has, because earlier versions allowed
      * them.
      */
-    private void refuseThoseOfMure(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
-        Set<HostPort> had = new HashSet<>();
+    private void rejectReservedPorts(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
+        Set<HostPort> alreadyPublished = new HashSet<>();
         state.service(serviceId).ifPresent(service -> {
-            service.getEndpoint().getPortsList().forEach(port -> had.add(HostPort.of(port)));
+            service.getEndpoint().getPortsList().forEach(port -> alreadyPublished.add(HostPort.of(port)));
             state.currentRevision(service).ifPresent(
-                    revision -> revision.getTask().getPortsList().forEach(port -> had.add(HostPort.of(port))));
+                    revision -> revision.getTask().getPortsList().forEach(port -> alreadyPublished.add(HostPort.of(port))));
         });
-        Optional<Integer> own = Stream.concat(
+        Optional<Integer> claimed = Stream.concat(
                 spec.getEndpoint().getPortsList().stream().map(HostPort::of)
-                        .filter(port -> ofMure.containsKey(port.number())),
+                        .filter(port -> reserved.containsKey(port.number())),
                 spec.getTask().getPortsList().stream().map(HostPort::of)
-                        .filter(port -> ReservedPorts.EVERY_NODE.equals(ofMure.get(port.number()))))
-                .filter(port -> !had.contains(port))
+                        .filter(port -> ReservedPorts.EVERY_NODE.equals(reserved.get(port.number()))))
+                .filter(port -> !alreadyPublished.contains(port))
                 .map(HostPort::number)
                 .findFirst();
-        if (own.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, "publish: port " + own.get() + " is Mure's own on "
-                    + ofMure.get(own.get()) + ": choose another one");
+        if (claimed.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.INVALID, "publish: port " + claimed.get() + " is Mure's own on "
+                    + reserved.get(claimed.get()) + ": choose another one");
         }
     }
 
@@ -102,53 +102,53 @@ final class IngressPorts {
      * Describes the conflict if one of the task spec's host ports is another service's ingress port; empty if there is
      * none.
      */
-    static Optional<String> taken(ClusterState state, String serviceId, TaskSpec task) {
+    static Optional<String> findConflict(ClusterState state, String serviceId, TaskSpec task) {
         return task.getPortsCount() == 0
                 ? Optional.empty()
-                : new IngressPorts(state, serviceId).taken(ServiceSpec.newBuilder().setTask(task).build());
+                : new IngressPorts(state, serviceId).findConflict(ServiceSpec.newBuilder().setTask(task).build());
     }
 
-    private Optional<String> taken(ServiceSpec spec) {
+    private Optional<String> findConflict(ServiceSpec spec) {
         return claims.conflicts(spec.getEndpoint().getPortsList(), spec.getTask().getPortsList()).stream()
-                .map(PortClaims.Conflict::text).findFirst();
+                .map(PortClaims.Conflict::message).findFirst();
     }
 
-    private ServiceSpec numbered(ServiceSpec spec, List<IngressPort> before) throws RejectedException {
-        Set<HostPort> own = new HashSet<>();
-        spec.getTask().getPortsList().forEach(port -> own.add(HostPort.of(port)));
-        spec.getEndpoint().getPortsList().forEach(port -> own.add(HostPort.of(port)));
-        ServiceSpec.Builder numbered = spec.toBuilder();
-        List<IngressPort.Builder> open = numbered.getEndpointBuilder().getPortsBuilderList()
+    private ServiceSpec assignNumbers(ServiceSpec spec, List<IngressPort> previous) throws RejectedException {
+        Set<HostPort> claimed = new HashSet<>();
+        spec.getTask().getPortsList().forEach(port -> claimed.add(HostPort.of(port)));
+        spec.getEndpoint().getPortsList().forEach(port -> claimed.add(HostPort.of(port)));
+        ServiceSpec.Builder builder = spec.toBuilder();
+        List<IngressPort.Builder> unassigned = builder.getEndpointBuilder().getPortsBuilderList()
                 .stream()
                 .filter(port -> port.getPublishedPort() == 0)
                 .toList();
-        for (IngressPort.Builder port : open) {
-            before.stream()
+        for (IngressPort.Builder port : unassigned) {
+            previous.stream()
                     .filter(old -> old.getTargetPort() == port.getTargetPort()
                             && HostPort.of(old).protocol() == HostPort.of(port.build()).protocol()
-                            && own.add(HostPort.of(old)))
+                            && claimed.add(HostPort.of(old)))
                     .findFirst()
                     .ifPresent(old -> port.setPublishedPort(old.getPublishedPort()));
         }
-        for (IngressPort.Builder port : open) {
+        for (IngressPort.Builder port : unassigned) {
             if (port.getPublishedPort() == 0) {
-                HostPort free = free(port.build(), own).orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
+                HostPort free = findFreePort(port.build(), claimed).orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
                         "publish: no port from "
-                                + FIRST_FREE + " to " + LAST_FREE + " is free for port " + port.getTargetPort()
+                                + MIN_DYNAMIC_PORT + " to " + MAX_DYNAMIC_PORT + " is free for port " + port.getTargetPort()
                                 + " of service " + spec.getName() + ": choose one"));
-                own.add(free);
+                claimed.add(free);
                 port.setPublishedPort(free.number());
             }
         }
-        return numbered.build();
+        return builder.build();
     }
 
-    private Optional<HostPort> free(IngressPort port, Set<HostPort> own) {
+    private Optional<HostPort> findFreePort(IngressPort port, Set<HostPort> claimed) {
         PortConfig.Protocol protocol = HostPort.of(port).protocol();
-        return IntStream.rangeClosed(FIRST_FREE, LAST_FREE)
+        return IntStream.rangeClosed(MIN_DYNAMIC_PORT, MAX_DYNAMIC_PORT)
                 .mapToObj(number -> new HostPort(protocol, number))
-                .filter(free -> !own.contains(free) && !claims.contains(protocol, free.number())
-                        && !others.contains(free) && !ofMure.containsKey(free.number()))
+                .filter(free -> !claimed.contains(free) && !claims.contains(protocol, free.number())
+                        && !usedByOtherProcesses.contains(free) && !reserved.containsKey(free.number()))
                 .findFirst();
     }
 }

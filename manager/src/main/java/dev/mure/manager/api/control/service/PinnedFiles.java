@@ -45,25 +45,25 @@ public final class PinnedFiles {
     }
 
     private static NamedObject find(ClusterState state, KindCase kind, String id, String name) throws RejectedException {
-        String word = FileReference.word(kind);
-        String plain = ObjectLookup.plain(name.isEmpty() ? id : name);
+        String kindName = FileReference.kindName(kind);
+        String displayName = ObjectLookup.formatReference(name.isEmpty() ? id : name);
         NamedObject found = (id.isEmpty() ? state.objectNamed(kind, name) : new FileReference(kind, id, name).in(state))
-                .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, word + " " + plain
-                        + " not found: 'mure " + word + " ls' shows those that there are"));
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, kindName + " " + displayName
+                        + " not found: 'mure " + kindName + " ls' shows those that there are"));
         if (!name.isEmpty() && !found.getName().equalsIgnoreCase(name)) {
-            throw new RejectedException(RejectedException.Kind.INVALID, word + " " + plain + ": the id " + ObjectLookup.plain(id)
+            throw new RejectedException(RejectedException.Kind.INVALID, kindName + " " + displayName + ": the id " + ObjectLookup.formatReference(id)
                     + " is that of " + found.getName());
         }
         return found;
     }
 
     /** Returns the spec with all references to the named secret or config changed to another version. */
-    public static ServiceSpec move(ServiceSpec spec, KindCase kind, String name, String id) {
-        if (FileReference.in(spec.getTask()).noneMatch(reference -> reference.isOf(kind, name))) {
+    public static ServiceSpec withVersion(ServiceSpec spec, KindCase kind, String name, String id) {
+        if (FileReference.in(spec.getTask()).noneMatch(reference -> reference.refersTo(kind, name))) {
             return spec;
         }
-        ServiceSpec.Builder moved = spec.toBuilder();
-        ContainerSpec.Builder files = moved.getTaskBuilder().getContainerBuilder();
+        ServiceSpec.Builder updated = spec.toBuilder();
+        ContainerSpec.Builder files = updated.getTaskBuilder().getContainerBuilder();
         if (kind == KindCase.SECRET) {
             files.getSecretsBuilderList()
                     .stream()
@@ -75,6 +75,6 @@ public final class PinnedFiles {
                     .filter(config -> config.getConfigName().equalsIgnoreCase(name))
                     .forEach(config -> config.setConfigId(id));
         }
-        return moved.build();
+        return updated.build();
     }
 }

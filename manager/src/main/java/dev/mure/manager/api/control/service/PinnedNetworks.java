@@ -40,25 +40,25 @@ public final class PinnedNetworks {
             return spec;
         }
         ServiceSpec.Builder pinned = spec.toBuilder();
-        Set<String> given = new HashSet<>();
+        Set<String> seenIds = new HashSet<>();
         for (NetworkAttachment.Builder network : pinned.getTaskBuilder().getNetworksBuilderList()) {
             if (BuiltInNetworks.contains(network.getTarget())) {
                 continue;
             }
-            String word = ObjectLookup.plain(network.getTarget());
+            String displayName = ObjectLookup.formatReference(network.getTarget());
             NamedObject found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget())
                     .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND,
-                            "network " + word + " not found: 'mure network ls' shows those that there are"));
-            if (!given.add(found.getId())) {
+                            "network " + displayName + " not found: 'mure network ls' shows those that there are"));
+            if (!seenIds.add(found.getId())) {
                 throw new RejectedException(RejectedException.Kind.INVALID,
                         "network " + found.getName() + " is given twice: give all its aliases at once");
             }
             requireVirtualIp(state, serviceId, spec, found);
             network.setTarget(found.getId());
         }
-        Optional<String> hidden = hidden(state, serviceId, spec.getName(), pinned.getTask());
-        if (hidden.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, hidden.get() + ": use another name");
+        Optional<String> conflict = findNameConflict(state, serviceId, spec.getName(), pinned.getTask());
+        if (conflict.isPresent()) {
+            throw new RejectedException(RejectedException.Kind.INVALID, conflict.get() + ": use another name");
         }
         return pinned.build();
     }
@@ -69,16 +69,16 @@ public final class PinnedNetworks {
      */
     private static void requireVirtualIp(ClusterState state, String serviceId, ServiceSpec spec, NamedObject network)
             throws RejectedException {
-        int most = NetworkLayouts.parts(network.getNetwork()).map(SubnetLayout::services).orElse(0);
+        int capacity = NetworkLayouts.subnetLayout(network.getNetwork()).map(SubnetLayout::maxServices).orElse(0);
         long others = state.services()
                 .stream()
                 .filter(other -> !other.getId().equals(serviceId) && !other.getRemoved()
                         && other.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR
                         && attachment(state, other, network.getId()).isPresent())
                 .count();
-        if (spec.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR && others >= most) {
+        if (spec.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR && others >= capacity) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + network.getName() + " has virtual IPs for "
-                    + most + " services, and all are in use: use the endpoint mode dnsrr, or another network");
+                    + capacity + " services, and all are in use: use the endpoint mode dnsrr, or another network");
         }
     }
 
@@ -86,16 +86,16 @@ public final class PinnedNetworks {
      * Describes the conflict if one of this service's aliases would shadow another service in the same network, or the
      * reverse.
      */
-    static Optional<String> hidden(ClusterState state, String serviceId, String name, TaskSpec spec) {
+    static Optional<String> findNameConflict(ClusterState state, String serviceId, String name, TaskSpec spec) {
         for (NetworkAttachment network : spec.getNetworksList()) {
             for (Service other : state.services()) {
                 if (!other.getRemoved() && !other.getId().equals(serviceId)) {
-                    Optional<NetworkAttachment> there = attachment(state, other, network.getTarget());
-                    if (there.isPresent() && has(network, other.getName())) {
+                    Optional<NetworkAttachment> otherAttachment = attachment(state, other, network.getTarget());
+                    if (otherAttachment.isPresent() && hasAlias(network, other.getName())) {
                         return Optional.of("alias " + other.getName() + " would hide service " + other.getName()
                                 + " in network " + nameOf(state, network));
                     }
-                    if (there.isPresent() && has(there.get(), name)) {
+                    if (otherAttachment.isPresent() && hasAlias(otherAttachment.get(), name)) {
                         return Optional.of("service " + name + " would be hidden in network " + nameOf(state, network)
                                 + ", where service " + other.getName() + " has that alias");
                     }
@@ -107,7 +107,7 @@ public final class PinnedNetworks {
 
     /** Returns a warning for each alias that a service outside the spec's stack has in the same network. */
     static List<String> sharedAliases(ClusterState state, String serviceId, ServiceSpec spec) {
-        Optional<String> stack = StackLabel.in(spec.getLabelsList());
+        Optional<String> stack = StackLabel.stackOf(spec.getLabelsList());
         List<String> warnings = new ArrayList<>();
         for (NetworkAttachment network : spec.getTask().getNetworksList()) {
             Optional<NamedObject> found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget());
@@ -117,9 +117,9 @@ public final class PinnedNetworks {
             for (String alias : network.getAliasesList()) {
                 List<String> others = state.services().stream()
                         .filter(other -> !other.getRemoved() && !other.getId().equals(serviceId))
-                        .filter(other -> stack.isEmpty() || !StackLabel.names(other.getLabelsList(), stack.get()))
+                        .filter(other -> stack.isEmpty() || !StackLabel.belongsTo(other.getLabelsList(), stack.get()))
                         .filter(other -> attachment(state, other, found.get().getId())
-                                .filter(there -> has(there, alias)).isPresent())
+                                .filter(otherAttachment -> hasAlias(otherAttachment, alias)).isPresent())
                         .map(Service::getName)
                         .sorted()
                         .toList();
@@ -135,13 +135,13 @@ public final class PinnedNetworks {
     }
 
     /** Returns the spec with network ids replaced by human-readable names. */
-    public static ServiceSpec named(ClusterState state, ServiceSpec spec) {
+    public static ServiceSpec withNames(ClusterState state, ServiceSpec spec) {
         if (spec.getTask().getNetworksCount() == 0) {
             return spec;
         }
-        ServiceSpec.Builder named = spec.toBuilder();
-        named.getTaskBuilder().getNetworksBuilderList().forEach(network -> network.setTarget(nameOf(state, network)));
-        return named.build();
+        ServiceSpec.Builder builder = spec.toBuilder();
+        builder.getTaskBuilder().getNetworksBuilderList().forEach(network -> network.setTarget(nameOf(state, network)));
+        return builder.build();
     }
 
     private static Optional<NetworkAttachment> attachment(ClusterState state, Service service, String network) {
@@ -153,7 +153,7 @@ public final class PinnedNetworks {
                 .findFirst();
     }
 
-    private static boolean has(NetworkAttachment network, String name) {
+    private static boolean hasAlias(NetworkAttachment network, String name) {
         return network.getAliasesList().stream().anyMatch(name::equalsIgnoreCase);
     }
 

@@ -19,9 +19,9 @@ final class ProgressChanges {
 
     private ProgressChanges() {}
 
-    static ServiceProgress whole(ClusterState state, Service service, long nowMillis) {
+    static ServiceProgress snapshot(ClusterState state, Service service, long nowMillis) {
         ServiceProgress.Builder progress = new ServiceViews(state).progress(service, nowMillis).toBuilder()
-                .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagerObservations.ALL))
+                .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagerObservations.HEALTHY))
                         .of(service));
         state.rollout(service.getId()).ifPresent(rollout -> {
             // The slot lists grow with the service, and would be sent twice with each step.
@@ -33,27 +33,27 @@ final class ProgressChanges {
     }
 
     /** Returns the difference; only {@code partial} is set if both are equal. */
-    static ServiceProgress between(ServiceProgress known, ServiceProgress next) {
+    static ServiceProgress between(ServiceProgress previous, ServiceProgress next) {
         ServiceProgress.Builder changes = ServiceProgress.newBuilder().setPartial(true);
-        if (!next.getService().equals(known.getService())) {
+        if (!next.getService().equals(previous.getService())) {
             changes.setService(next.getService());
         }
-        if (next.hasRollout() && !next.getRollout().equals(known.getRollout())) {
+        if (next.hasRollout() && !next.getRollout().equals(previous.getRollout())) {
             changes.setRollout(next.getRollout());
         }
-        if (next.hasCourse() && !(known.hasCourse() && next.getCourse().equals(known.getCourse()))) {
+        if (next.hasCourse() && !(previous.hasCourse() && next.getCourse().equals(previous.getCourse()))) {
             changes.setCourse(next.getCourse());
         }
-        if (!next.getSummary().equals(known.getSummary())) {
+        if (!next.getSummary().equals(previous.getSummary())) {
             changes.setSummary(next.getSummary());
         }
-        Map<Integer, TaskView> left = new TreeMap<>();
-        known.getTasksList().forEach(task -> left.put(task.getTask().getSlot(), task));
+        Map<Integer, TaskView> unmatched = new TreeMap<>();
+        previous.getTasksList().forEach(task -> unmatched.put(task.getTask().getSlot(), task));
         for (TaskView task : next.getTasksList()) {
-            if (!task.equals(left.remove(task.getTask().getSlot()))) {
+            if (!task.equals(unmatched.remove(task.getTask().getSlot()))) {
                 changes.addTasks(task);
             }
         }
-        return changes.addAllRemovedSlots(left.keySet()).build();
+        return changes.addAllRemovedSlots(unmatched.keySet()).build();
     }
 }

@@ -23,7 +23,7 @@ import java.util.Optional;
  */
 public record RemoveService(String reference) implements Decision<RemoveServiceResponse> {
 
-    private static final int MAX_TASKS_AT_ONCE = 500;
+    private static final int MAX_TASKS_PER_TRANSACTION = 500;
 
     @Override
     public DecisionResult<RemoveServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -32,10 +32,10 @@ public record RemoveService(String reference) implements Decision<RemoveServiceR
         mutations.add(Mutation.newBuilder().setPutService(service.toBuilder().setRemoved(true)).build());
         pending.tasksOfService(service.getId()).stream()
                 .filter(task -> task.getDesired().getState() != TaskState.TASK_STATE_REMOVE)
-                .limit(MAX_TASKS_AT_ONCE)
+                .limit(MAX_TASKS_PER_TRANSACTION)
                 .map(RemoveService::remove)
                 .forEach(mutations::add);
-        mutations.addAll(ServiceLogins.forget(pending, service.getId()));
+        mutations.addAll(ServiceLogins.removeAll(pending, service.getId()));
         return new DecisionResult<>(mutations, Optional.empty(),
                 RemoveServiceResponse.newBuilder().setId(service.getId()).setIndex(pending.index() + 1).build());
     }

@@ -15,15 +15,15 @@ import java.util.Optional;
 public record RequestLogin(Optional<RegistryLogin> login) {
 
     /** Returns the mutations that store the credentials with the service. */
-    public List<Mutation> kept(String serviceId) {
-        return login.map(given -> List.of(ServiceLogins.put(serviceId, given))).orElse(List.of());
+    public List<Mutation> storeMutations(String serviceId) {
+        return login.map(credentials -> List.of(ServiceLogins.put(serviceId, credentials))).orElse(List.of());
     }
 
-    public void requireFor(TaskSpec task) throws RejectedException {
+    public void validateFor(TaskSpec task) throws RejectedException {
         if (login.isPresent()) {
             String registry = ImageName.parse(task.getContainer().getImage()).registry();
             RequestChecks.require(login.get().getRegistry().equals(registry), "registry login: is for "
-                    + SpecValidation.quoted(login.get().getRegistry()) + ", the image is of " + registry);
+                    + SpecValidation.quote(login.get().getRegistry()) + ", the image is of " + registry);
             RequestChecks.require(!login.get().getPassword().isEmpty() || !login.get().getIdentityToken().isEmpty(),
                     "registry login: has neither a password nor a token");
         }

@@ -26,17 +26,17 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
         this(digest, warnings, Optional.empty());
     }
 
-    static ResolvedImage warning(String line) {
-        return new ResolvedImage(Optional.empty(), List.of(line));
+    static ResolvedImage warning(String message) {
+        return new ResolvedImage(Optional.empty(), List.of(message));
     }
 
     /**
      * Adds the details to a new revision. Without fresh details, the current revision's are kept if the image is
      * unchanged.
      */
-    Revision describe(Revision next, Optional<Revision> current, ImageChoice choice) {
+    Revision withDetails(Revision next, Optional<Revision> current, ImageChoice choice) {
         return details.or(() -> current
-                .filter(known -> known.hasImageDetails() && hasSameImage(known, next.getTask(), next.getImageDigest())
+                .filter(revision -> revision.hasImageDetails() && hasSameImage(revision, next.getTask(), next.getImageDigest())
                         && (choice == ImageChoice.IMAGE_CHOICE_KEEP || !next.getImageDigest().isEmpty()))
                 .map(Revision::getImageDetails))
                 .map(found -> next.toBuilder().setImageDetails(found).build())
@@ -45,14 +45,14 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
 
     static boolean hasSameImage(Revision revision, TaskSpec task, String digest) {
         return revision.getImageDigest().equals(digest)
-                && ImageName.same(revision.getTask().getContainer().getImage(), task.getContainer().getImage());
+                && ImageName.isSameImage(revision.getTask().getContainer().getImage(), task.getContainer().getImage());
     }
 
     /**
      * Returns the revision with additional platforms, if its image has since been built on other nodes. Platforms are
      * never removed, because that would evict running tasks.
      */
-    Optional<Revision> widen(Revision current) {
+    Optional<Revision> widenPlatforms(Revision current) {
         return details.filter(_ -> current.getImageDigest().isEmpty())
                 .map(found -> ImageDetailsQuery.merge(current.getImageDetails(), found))
                 .filter(merged -> merged.getPlatformsCount() > current.getImageDetails().getPlatformsCount())

@@ -19,14 +19,14 @@ final class ResolvedSpec {
      * @throws RejectedException if a referenced object does not exist, or a requested port or name is taken
      */
     static ServiceSpec of(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
-        return IngressPorts.settle(state, serviceId,
+        return IngressPorts.assign(state, serviceId,
                 PinnedNetworks.pin(state, serviceId, PinnedFiles.pin(state, spec)));
     }
 
     /**
      * @throws RejectedException if an existing volume has other options than the requested ones
      */
-    static void requireVolumes(ClusterState state, TaskSpec before, TaskSpec after) throws RejectedException {
+    static void requireCompatibleVolumes(ClusterState state, TaskSpec before, TaskSpec after) throws RejectedException {
         Optional<String> conflict = VolumeOptionConflicts.conflict(state, before, after);
         if (conflict.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, conflict.get());

@@ -43,27 +43,27 @@ final class RevisionRequirements {
      * @throws RejectedException with the first requirement that is not met
      */
     static void require(ClusterState state, Service service, Revision revision) throws RejectedException {
-        Optional<String> missing = new RevisionRequirements(state, service, revision).missing();
-        if (missing.isPresent()) {
+        Optional<String> unmet = new RevisionRequirements(state, service, revision).firstUnmetRequirement();
+        if (unmet.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "revision " + revision.getNumber() + " of service "
-                    + service.getName() + " can't run any more: " + missing.get());
+                    + service.getName() + " can't run any more: " + unmet.get());
         }
     }
 
-    private Optional<String> missing() {
+    private Optional<String> firstUnmetRequirement() {
         Optional<String> removed =
-                FileReference.missing(state, spec).map(reference -> reference + ", which it refers to, was removed");
+                FileReference.firstMissing(state, spec).map(reference -> reference + ", which it refers to, was removed");
         return removed
-                .or(() -> TaskNetworks.missing(state, spec)
+                .or(() -> TaskNetworks.firstMissing(state, spec)
                         .map(id -> "its network of the id " + id + " was removed"))
-                .or(() -> PinnedNetworks.hidden(state, service.getId(), service.getName(), spec))
-                .or(() -> IngressPorts.taken(state, service.getId(), spec)).or(this::missingNodes);
+                .or(() -> PinnedNetworks.findNameConflict(state, service.getId(), service.getName(), spec))
+                .or(() -> IngressPorts.findConflict(state, service.getId(), spec)).or(this::unmetNodeRequirement);
     }
 
-    private Optional<String> missingNodes() {
+    private Optional<String> unmetNodeRequirement() {
         List<Node> allowed = state.nodes()
                 .stream()
-                .filter(node -> node.hasDescription() && Constraints.met(spec.getPlacement(), node))
+                .filter(node -> node.hasDescription() && Constraints.areMet(spec.getPlacement(), node))
                 .toList();
         if (allowed.isEmpty()) {
             return spec.getPlacement().getConstraintsCount() == 0
@@ -71,61 +71,61 @@ final class RevisionRequirements {
                     : Optional.of("no node meets its constraints: "
                             + String.join(", ", spec.getPlacement().getConstraintsList()));
         }
-        List<Node> able = allowed.stream().filter(platforms::metBy).toList();
-        if (able.isEmpty()) {
-            return platforms.unmetBy(allowed.getFirst())
-                    .map(text -> text + ", the nodes are " + Platforms.ofNodes(allowed));
+        List<Node> compatible = allowed.stream().filter(platforms::isMetBy).toList();
+        if (compatible.isEmpty()) {
+            return platforms.firstUnmetBy(allowed.getFirst())
+                    .map(text -> text + ", the nodes are " + Platforms.formatNodePlatforms(allowed));
         }
-        List<Node> largeEnough = able.stream().filter(node -> largeEnough(node.getDescription())).toList();
+        List<Node> largeEnough = compatible.stream().filter(node -> isLargeEnough(node.getDescription())).toList();
         return largeEnough.isEmpty()
                 ? Optional.of("no node is as large as what it reserves")
-                : portsTaken(largeEnough);
+                : portConflictOnAll(largeEnough);
     }
 
-    private boolean largeEnough(NodeDescription node) {
+    private boolean isLargeEnough(NodeDescription node) {
         ResourceAmounts reserved = spec.getResources().getReservations();
         return reserved.getNanoCpus() <= node.getNanoCpus() && reserved.getMemoryBytes() <= node.getMemoryBytes();
     }
 
     /** Describes a conflict if the host ports are in use on every node; empty if they are free on at least one. */
-    private Optional<String> portsTaken(List<Node> nodes) {
+    private Optional<String> portConflictOnAll(List<Node> nodes) {
         Optional<String> example = Optional.empty();
         for (Node node : nodes) {
-            Optional<String> taken = portTaken(node);
-            if (taken.isEmpty()) {
+            Optional<String> conflict = portConflictOn(node);
+            if (conflict.isEmpty()) {
                 return Optional.empty();
             }
-            example = taken;
+            example = conflict;
         }
-        return example.map(taken -> "its host ports are in use on every node that it may run on: " + taken);
+        return example.map(conflict -> "its host ports are in use on every node that it may run on: " + conflict);
     }
 
-    private Optional<String> portTaken(Node node) {
-        List<PortConfig> wanted =
+    private Optional<String> portConflictOn(Node node) {
+        List<PortConfig> requested =
                 spec.getPortsList().stream().filter(port -> port.getPublishedPort() != 0).toList();
-        if (wanted.isEmpty()) {
+        if (requested.isEmpty()) {
             return Optional.empty();
         }
         return state.tasksOnNode(node.getId())
                 .stream()
-                .filter(task -> !task.getServiceId().equals(service.getId()) && EffectiveTaskState.holds(state, task))
-                .flatMap(task -> wanted.stream()
+                .filter(task -> !task.getServiceId().equals(service.getId()) && EffectiveTaskState.holdsSlot(state, task))
+                .flatMap(task -> requested.stream()
                         .filter(port -> publishes(task, port))
                         .map(port -> port.getPublishedPort() + "/"
                                 + port.getProtocol().name().toLowerCase(Locale.ROOT) + " on " + node.getName()
-                                + " by service " + nameOf(task)))
+                                + " by service " + serviceName(task)))
                 .findFirst();
     }
 
-    private boolean publishes(Task task, PortConfig wanted) {
+    private boolean publishes(Task task, PortConfig requested) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .stream()
                 .flatMap(revision -> revision.getTask().getPortsList().stream())
-                .anyMatch(port -> port.getPublishedPort() == wanted.getPublishedPort()
-                        && port.getProtocol() == wanted.getProtocol());
+                .anyMatch(port -> port.getPublishedPort() == requested.getPublishedPort()
+                        && port.getProtocol() == requested.getProtocol());
     }
 
-    private String nameOf(Task task) {
+    private String serviceName(Task task) {
         return state.service(task.getServiceId()).map(Service::getName).orElse(task.getServiceId());
     }
 }

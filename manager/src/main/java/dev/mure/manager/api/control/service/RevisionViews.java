@@ -19,24 +19,24 @@ final class RevisionViews {
 
     private RevisionViews() {}
 
-    static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.Wanted wanted) throws RejectedException {
+    static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page) throws RejectedException {
         Optional<Long> target = Rollback.target(state, service).map(Revision::getNumber);
         Map<Long, Long> running = state.tasksOfService(service.getId())
                 .stream()
-                .filter(task -> EffectiveTaskState.runs(state, task))
+                .filter(task -> EffectiveTaskState.isRunning(state, task))
                 .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
         return ResultPage.of(state.revisionsOf(service.getId()).stream(),
                 revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
-                revision -> changed(state, revision)
+                revision -> viewWithChanges(state, revision)
                         .setRevision(revision.toBuilder().clearSentFields())
                         .setCurrent(revision.getNumber() == service.getRevision())
                         .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())
                         .setRunningTasks(Math.toIntExact(running.getOrDefault(revision.getNumber(), 0L)))
                         .build(),
-                wanted);
+                page);
     }
 
-    private static RevisionView.Builder changed(ClusterState state, Revision revision) {
+    private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision) {
         RevisionView.Builder view = RevisionView.newBuilder();
         state.revisionsOf(revision.getServiceId())
                 .stream()

@@ -37,13 +37,13 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
         }
         Revision target = target(pending, service);
         if (target.getNumber() == service.getRevision()) {
-            return stay(pending, service);
+            return alreadyCurrent(pending, service);
         }
         RevisionRequirements.require(pending, service, target);
         Service recorded =
                 service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
         List<Mutation> mutations = Rollback.to(pending, recorded, target, MESSAGE, nowMillis);
-        return new DecisionResult<>(mutations, Optional.empty(), answer(service, target.getNumber())
+        return new DecisionResult<>(mutations, Optional.empty(), response(service, target.getNumber())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
@@ -55,29 +55,29 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
         return Rollback.target(pending, service)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
                         + " has no stable revision to go back to: name one of those kept ("
-                        + ObjectLookup.keptRevisions(pending, service) + ") as to_revision (--to)"));
+                        + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"));
     }
 
     /**
      * Handles a target that is already the current revision. Slots that do not run it yet are left to the existing
      * rollout.
      */
-    private static DecisionResult<RollbackServiceResponse> stay(ClusterState pending, Service service) throws RejectedException {
+    private static DecisionResult<RollbackServiceResponse> alreadyCurrent(ClusterState pending, Service service) throws RejectedException {
         CurrentSpec current = new CurrentSpec(pending, service);
-        boolean moved = pending.tasksOfService(service.getId())
+        boolean allUpToDate = pending.tasksOfService(service.getId())
                 .stream()
-                .filter(TaskStates::wanted)
-                .allMatch(current::clean);
-        if (!moved) {
+                .filter(TaskStates::isDesired)
+                .allMatch(current::isUpToDate);
+        if (!allUpToDate) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
                     + " is on its way to revision " + service.getRevision()
                     + " already: resume its rollout, or name another revision as to_revision (--to)");
         }
         return DecisionResult.unchanged(
-                answer(service, service.getRevision()).setUnchanged(true).setIndex(pending.index()).build());
+                response(service, service.getRevision()).setUnchanged(true).setIndex(pending.index()).build());
     }
 
-    private static RollbackServiceResponse.Builder answer(Service service, long revision) {
+    private static RollbackServiceResponse.Builder response(Service service, long revision) {
         return RollbackServiceResponse.newBuilder().setId(service.getId()).setRevision(revision);
     }
 }

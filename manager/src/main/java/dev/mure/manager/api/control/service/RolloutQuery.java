@@ -20,22 +20,22 @@ record RolloutQuery(ListRolloutsRequest request) {
         return ResultPage.of(services(state).stream().filter(service -> state.rollout(service.getId()).isPresent()),
                 service -> PageCursor.of(service.getName(), service.getId()),
                 service -> views.of(service, state.rollout(service.getId()).orElseThrow()),
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
     private List<Service> services(ClusterState state) throws RejectedException {
         if (request.getServicesCount() == 0) {
             return state.services().stream().filter(service -> !service.getRemoved()).toList();
         }
-        List<Service> wanted = new ArrayList<>();
+        List<Service> requested = new ArrayList<>();
         for (String reference : request.getServicesList()) {
             Service service = ObjectLookup.service(state, reference);
             if (state.rollout(service.getId()).isEmpty()) {
                 throw new RejectedException(RejectedException.Kind.NOT_FOUND, "service " + service.getName()
                         + " has no rollout: nothing was replaced since it was created or last changed");
             }
-            wanted.add(service);
+            requested.add(service);
         }
-        return wanted.stream().distinct().toList();
+        return requested.stream().distinct().toList();
     }
 }

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /** Handles the Control API calls for services and their revisions, rollouts and tasks. */
-public final class ServiceCalls implements ControlMethods.Subject {
+public final class ServiceCalls implements ControlMethods.MethodGroup {
 
     private final IdSource ids;
     private final LongSupplier stateClock;
@@ -36,26 +36,26 @@ public final class ServiceCalls implements ControlMethods.Subject {
      * @param stateClock supplies the state clock in milliseconds
      * @param agents queries agents, whichever manager holds their session
      */
-    public ServiceCalls(Forecaster forecasts, ClusterReads reads, IdSource ids, LongSupplier stateClock,
+    public ServiceCalls(Forecaster forecaster, ClusterReads reads, IdSource ids, LongSupplier stateClock,
             ServiceWatches watches, AgentQueries agents) {
         this.ids = ids;
         this.stateClock = stateClock;
         this.watches = watches;
         this.images = new ImageResolver(reads, agents);
-        this.plans = new UpdatePlans(forecasts, images);
+        this.plans = new UpdatePlans(forecaster, images);
     }
 
     @Override
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getCreateServiceMethod(), request -> {
             CreateService creation = new CreateService(ids.next(), request.getSpec(), ImageResolver.login(request),
-                    images.of(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty());
+                    images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty());
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });
-        methods.answer(ControlGrpc.getLookUpImageMethod(), images::lookUp);
-        methods.write(ControlGrpc.getUpdateServiceMethod(), request -> new UpdateService(request, images.of(request)));
-        methods.answer(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(request.getUpdate()));
-        methods.answer(ControlGrpc.getPlanRolloutMethod(), plans::plan);
+        methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
+        methods.write(ControlGrpc.getUpdateServiceMethod(), request -> new UpdateService(request, images.resolve(request)));
+        methods.unary(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(request.getUpdate()));
+        methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);
         methods.write(ControlGrpc.getControlRolloutMethod(), ControlRollout::new);
         methods.write(ControlGrpc.getRemoveServiceMethod(), request -> new RemoveService(request.getService()));
@@ -66,7 +66,7 @@ public final class ServiceCalls implements ControlMethods.Subject {
                 (request, state) -> new TaskQuery(request).run(state, stateClock.getAsLong()));
         methods.list(ControlGrpc.getListRevisionsMethod(), (request, state) -> RevisionViews.of(state,
                 ObjectLookup.service(state, request.getService()),
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken())));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
         methods.list(ControlGrpc.getListRolloutsMethod(),
                 (request, state) -> new RolloutQuery(request).run(state, stateClock.getAsLong()));
         methods.add(ControlGrpc.getWatchServiceMethod(), ServerCalls.asyncServerStreamingCall(

@@ -20,22 +20,22 @@ public record ServiceQuery(ListServicesRequest request) {
                 service -> request.getForDocker()
                         ? views.forDocker(service, views.service(service))
                         : views.service(service),
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
     private boolean matches(Service service) {
-        return anyPrefix(request.getIdsList(), service.getId())
-                && anyPrefix(request.getNamesList(), service.getName())
-                && request.getLabelsList().stream().allMatch(wanted -> hasLabel(service.getLabelsList(), wanted));
+        return matchesAnyPrefix(request.getIdsList(), service.getId())
+                && matchesAnyPrefix(request.getNamesList(), service.getName())
+                && request.getLabelsList().stream().allMatch(filter -> hasLabel(service.getLabelsList(), filter));
     }
 
-    private static boolean hasLabel(List<Label> labels, String wanted) {
-        return labels.stream().anyMatch(label -> wanted.equals(label.getKey())
-                || wanted.equals(label.getKey() + '=' + label.getValue()));
+    private static boolean hasLabel(List<Label> labels, String filter) {
+        return labels.stream().anyMatch(label -> filter.equals(label.getKey())
+                || filter.equals(label.getKey() + '=' + label.getValue()));
     }
 
     /** True if the string starts with one of the prefixes, or if there are no prefixes. */
-    public static boolean anyPrefix(List<String> prefixes, String text) {
-        return prefixes.isEmpty() || prefixes.stream().anyMatch(text::startsWith);
+    public static boolean matchesAnyPrefix(List<String> prefixes, String value) {
+        return prefixes.isEmpty() || prefixes.stream().anyMatch(value::startsWith);
     }
 }

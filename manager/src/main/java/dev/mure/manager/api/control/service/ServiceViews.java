@@ -33,11 +33,11 @@ import java.util.Optional;
 public final class ServiceViews {
 
     private final ClusterState state;
-    private final TaskProblem troubles;
+    private final TaskProblem problems;
 
     public ServiceViews(ClusterState state) {
         this.state = state;
-        this.troubles = new TaskProblem(state);
+        this.problems = new TaskProblem(state);
     }
 
     /** Returns the spec as a client would send it. */
@@ -59,15 +59,15 @@ public final class ServiceViews {
                 .setDesiredTasks(desired)
                 .setRunningTasks(running)
                 .setTrouble(running < desired
-                        ? trouble(service)
-                        : desired == 0 ? troubles.withoutNodes(service) : ClosedPorts.words(state, service))
+                        ? firstProblem(service)
+                        : desired == 0 ? problems.noNodesReason(service) : ClosedPorts.describe(state, service))
                 .setRollbackTarget(Rollback.target(state, service).map(Revision::getNumber).orElse(0L));
         if (service.hasJob()) {
-            int completed = completed(service);
+            int completed = completedSlots(service);
             view.setCompletedTasks(completed)
                     .setJobRun(new CurrentSpec(state, service).run())
                     .setDesiredTasks(service.hasGlobal() ? desired - completed : service.getJob().getMaxConcurrent())
-                    .setTrouble(completed < desired ? trouble(service) : "");
+                    .setTrouble(completed < desired ? firstProblem(service) : "");
         }
         state.rollout(service.getId()).ifPresent(view::setRollout);
         state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
@@ -99,7 +99,7 @@ public final class ServiceViews {
         } else if (previous.getNextRevision() == service.getRevision()) {
             state.revision(service.getId(), previous.getRevision()).ifPresent(revision -> docker.setPrevious(dockerSpec(
                     previous.getSpec().toBuilder()
-                            .setTask(TaskPolicies.with(revision.getTask(), previous.getSpec().getTask())).build(),
+                            .setTask(TaskPolicies.withPolicies(revision.getTask(), previous.getSpec().getTask())).build(),
                     Optional.of(revision), previous.getSentFieldsList())));
             docker.setUpdatedLast(previous.hasUpdatedClockMillis()
                     && previous.getUpdatedClockMillis() >= view.getRollout().getStartedClockMillis());
@@ -116,22 +116,22 @@ public final class ServiceViews {
     }
 
     /** Returns the problem of the first slot that has one; empty if there is none. */
-    private String trouble(Service service) {
-        for (Task task : standing(service)) {
-            String trouble = troubles.orError(task);
-            if (!trouble.isEmpty()) {
-                return SlotName.of(state, task) + ": " + trouble;
+    private String firstProblem(Service service) {
+        for (Task task : representativeTasks(service)) {
+            String problem = problems.describeOrError(task);
+            if (!problem.isEmpty()) {
+                return SlotName.of(state, task) + ": " + problem;
             }
         }
         return "";
     }
 
-    private int completed(Service service) {
+    private int completedSlots(Service service) {
         CurrentSpec current = new CurrentSpec(state, service);
         return (int) Slot.existingOf(state, service.getId())
                 .stream()
-                .filter(slot -> slot.tasks().stream().anyMatch(task -> current.inRun(task)
-                        && EffectiveTaskState.accomplished(state, task)))
+                .filter(slot -> slot.tasks().stream().anyMatch(task -> current.isInCurrentRun(task)
+                        && EffectiveTaskState.hasSucceeded(state, task)))
                 .count();
     }
 
@@ -144,7 +144,7 @@ public final class ServiceViews {
 
     /** Counts the running tasks, excluding those on nodes that are down. */
     public int runningTasks(Service service) {
-        return (int) state.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.runs(state, task)).count();
+        return (int) state.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.isRunning(state, task)).count();
     }
 
     TaskView task(Task task, Cell cell) {
@@ -157,13 +157,13 @@ public final class ServiceViews {
                         .orElse(""))
                 .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(""))
                 .setGlobal(service.filter(Service::hasGlobal).isPresent())
-                .setTrouble(troubles.of(task))
-                .setLost(EffectiveTaskState.lost(state, task))
+                .setTrouble(problems.describe(task))
+                .setLost(EffectiveTaskState.isLost(state, task))
                 .setCell(cell)
                 .setJobRun(service.filter(Service::hasJob)
                         .map(job -> CurrentSpec.run(state, job.getId(), task.getRevision()))
                         .orElse(0L))
-                .setUpToDate(service.filter(wanted -> new CurrentSpec(state, wanted).clean(task)).isPresent())
+                .setUpToDate(service.filter(owner -> new CurrentSpec(state, owner).isUpToDate(task)).isPresent())
                 .build();
     }
 
@@ -171,7 +171,7 @@ public final class ServiceViews {
         TaskCells cells = new TaskCells(state, nowMillis);
         ServiceProgress.Builder progress = ServiceProgress.newBuilder()
                 .setService(service(service))
-                .addAllTasks(standing(service).stream().map(task -> task(task, cells.ofStanding(task))).toList())
+                .addAllTasks(representativeTasks(service).stream().map(task -> task(task, cells.ofRepresentative(task))).toList())
                 .setIndex(state.index())
                 .setClockMillis(nowMillis);
         state.rollout(service.getId())
@@ -183,7 +183,7 @@ public final class ServiceViews {
     /**
      * Returns the task that represents each slot, in slot order. Slots whose tasks are all being removed are omitted.
      */
-    private List<Task> standing(Service service) {
-        return Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.standing().stream()).toList();
+    private List<Task> representativeTasks(Service service) {
+        return Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.representative().stream()).toList();
     }
 }

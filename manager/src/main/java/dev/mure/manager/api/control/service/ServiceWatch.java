@@ -24,17 +24,17 @@ import java.util.concurrent.TimeUnit;
 final class ServiceWatch {
 
     /** Minimum interval between incremental messages; a user cannot follow faster updates. */
-    private static final Duration AT_LEAST = Duration.ofMillis(250);
+    private static final Duration MIN_INTERVAL = Duration.ofMillis(250);
     /**
      * Maximum interval between incremental messages, which also serve as keep-alives and carry time-dependent changes.
      */
-    private static final Duration AT_MOST = Duration.ofSeconds(1);
+    private static final Duration MAX_INTERVAL = Duration.ofSeconds(1);
 
     private final ServerCallStreamObserver<ServiceProgress> out;
     /** Maximum number of tasks per message; 0 for no limit. */
     private final int pageSize;
-    private final boolean onlyChanges;
-    private final Semaphore wakes = new Semaphore(0);
+    private final boolean incremental;
+    private final Semaphore wakeUps = new Semaphore(0);
     private volatile String serviceId = "";
     private volatile String serviceName = "";
     private volatile boolean cancelled;
@@ -44,11 +44,11 @@ final class ServiceWatch {
     ServiceWatch(ServerCallStreamObserver<ServiceProgress> out, WatchServiceRequest request) {
         this.out = out;
         this.pageSize = request.getPageSize();
-        this.onlyChanges = request.getChanges();
+        this.incremental = request.getChanges();
     }
 
     /** Sets the service to watch. Must be called before {@link #run}. */
-    void of(Service service) {
+    void setService(Service service) {
         serviceId = service.getId();
         serviceName = service.getName();
     }
@@ -58,14 +58,14 @@ final class ServiceWatch {
     }
 
     void wake() {
-        wakes.release();
+        wakeUps.release();
     }
 
     /**
      * Called when the client can accept more. Wakes the thread only if a message was held back, because gRPC may call
      * this after every message.
      */
-    void ready() {
+    void onReady() {
         if (heldBack) {
             wake();
         }
@@ -83,7 +83,7 @@ final class ServiceWatch {
     }
 
     void run(AppliedState applied, Quorum quorum) throws InterruptedException {
-        Optional<ServiceProgress> sent = Optional.empty();
+        Optional<ServiceProgress> lastSent = Optional.empty();
         while (!cancelled) {
             if (stopped) {
                 fail(Status.UNAVAILABLE.withDescription("this manager is stopping; watch at another")
@@ -101,31 +101,31 @@ final class ServiceWatch {
                     return;
                 }
                 long now = applied.nowMillis();
-                if (onlyChanges) {
-                    ServiceProgress whole = ProgressChanges.whole(state, service.get(), now);
-                    send(Freshness.ofStream(quorum.leaderlessSince(), quorum.lost())
-                            .on(sent.map(known -> ProgressChanges.between(known, whole)).orElse(whole), state, now));
-                    sent = Optional.of(whole);
+                if (incremental) {
+                    ServiceProgress snapshot = ProgressChanges.snapshot(state, service.get(), now);
+                    send(Freshness.ofStream(quorum.leaderlessSince(), quorum.lossReason())
+                            .stamp(lastSent.map(previous -> ProgressChanges.between(previous, snapshot)).orElse(snapshot), state, now));
+                    lastSent = Optional.of(snapshot);
                 } else {
                     ServiceProgress progress = new ServiceViews(state).progress(service.get(), now);
-                    if (sent.isEmpty() || !sameContent(progress, sent.get())) {
+                    if (lastSent.isEmpty() || !sameContent(progress, lastSent.get())) {
                         send(progress);
-                        sent = Optional.of(progress);
+                        lastSent = Optional.of(progress);
                     }
                 }
             }
-            awaitNews();
+            awaitWakeUp();
         }
     }
 
-    private void awaitNews() throws InterruptedException {
-        if (onlyChanges) {
-            Thread.sleep(AT_LEAST);
-            var _ = wakes.tryAcquire(AT_MOST.minus(AT_LEAST).toMillis(), TimeUnit.MILLISECONDS);
+    private void awaitWakeUp() throws InterruptedException {
+        if (incremental) {
+            Thread.sleep(MIN_INTERVAL);
+            var _ = wakeUps.tryAcquire(MAX_INTERVAL.minus(MIN_INTERVAL).toMillis(), TimeUnit.MILLISECONDS);
         } else {
-            wakes.acquire();
+            wakeUps.acquire();
         }
-        wakes.drainPermits();
+        wakeUps.drainPermits();
     }
 
     private void send(ServiceProgress progress) {
@@ -133,10 +133,10 @@ final class ServiceWatch {
             out.onNext(progress);
             return;
         }
-        List<List<TaskView>> parts = MessageChunks.of(progress.getTasksList(), pageSize);
+        List<List<TaskView>> chunks = MessageChunks.of(progress.getTasksList(), pageSize);
         ServiceProgress.Builder message = progress.toBuilder();
-        for (int i = 0; i < parts.size(); i++) {
-            out.onNext(message.clearTasks().addAllTasks(parts.get(i)).setMore(i + 1 < parts.size()).build());
+        for (int i = 0; i < chunks.size(); i++) {
+            out.onNext(message.clearTasks().addAllTasks(chunks.get(i)).setMore(i + 1 < chunks.size()).build());
             message = ServiceProgress.newBuilder().setIndex(progress.getIndex());
         }
     }

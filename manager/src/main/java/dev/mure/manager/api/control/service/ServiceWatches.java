@@ -32,44 +32,44 @@ public final class ServiceWatches implements AutoCloseable {
     private final AppliedState state;
     private final ClusterReads reads;
     private final Quorum quorum;
-    private final int mostWatches;
+    private final int maxWatches;
     private final Set<ServiceWatch> watches = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
-    private final AppliedState.Changes changes;
+    private final AppliedState.ChangeSubscription changes;
     private volatile boolean closed;
 
     public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum) {
         this(state, reads, quorum, Limits.WATCHES);
     }
 
-    public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum, int mostWatches) {
+    public ServiceWatches(AppliedState state, ClusterReads reads, Quorum quorum, int maxWatches) {
         this.state = state;
         this.reads = reads;
         this.quorum = quorum;
-        this.mostWatches = mostWatches;
+        this.maxWatches = maxWatches;
         changes =
-                state.subscribe("service watches", delta -> watches.stream().anyMatch(watch -> concerns(delta, watch)));
-        Thread.ofVirtual().name("service-watches").start(this::follow);
+                state.subscribe("service watches", delta -> watches.stream().anyMatch(watch -> affects(delta, watch)));
+        Thread.ofVirtual().name("service-watches").start(this::dispatchChanges);
     }
 
     /** Starts a watch on a new thread, and returns immediately. */
     public void open(WatchServiceRequest request, ServerCallStreamObserver<ServiceProgress> out) {
-        if (count.incrementAndGet() > mostWatches) {
+        if (count.incrementAndGet() > maxWatches) {
             count.decrementAndGet();
             out.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription(
-                            "this manager has " + mostWatches + " watches: end some, or watch at another manager")
+                            "this manager has " + maxWatches + " watches: end some, or watch at another manager")
                     .asRuntimeException());
             return;
         }
         ServiceWatch watch = new ServiceWatch(out, request);
         // Both handlers only wake the watch: the calling thread delivers the call's events, so it must not block.
-        out.setOnReadyHandler(watch::ready);
+        out.setOnReadyHandler(watch::onReady);
         out.setOnCancelHandler(watch::cancel);
-        Duration startLimit = LeaderForwarding.timeLeft();
+        Duration startTimeout = LeaderForwarding.timeLeft();
         StreamThread.start("watch-" + request.getService(), () -> {
             try {
-                run(request, watch, startLimit);
+                run(request, watch, startTimeout);
             } finally {
                 watches.remove(watch);
                 count.decrementAndGet();
@@ -77,12 +77,12 @@ public final class ServiceWatches implements AutoCloseable {
         });
     }
 
-    private void run(WatchServiceRequest request, ServiceWatch watch, Duration startLimit) {
+    private void run(WatchServiceRequest request, ServiceWatch watch, Duration startTimeout) {
         try {
-            ClusterState start = request.getMinIndex() == 0
-                    ? reads.read(request.getConsistency(), startLimit)
-                    : state.awaitIndex(request.getMinIndex(), startLimit);
-            watch.of(ObjectLookup.service(start, request.getService()));
+            ClusterState initial = request.getMinIndex() == 0
+                    ? reads.read(request.getConsistency(), startTimeout)
+                    : state.awaitIndex(request.getMinIndex(), startTimeout);
+            watch.setService(ObjectLookup.service(initial, request.getService()));
             watches.add(watch);
             if (closed) {
                 watch.stop();
@@ -99,11 +99,11 @@ public final class ServiceWatches implements AutoCloseable {
         }
     }
 
-    private void follow() {
+    private void dispatchChanges() {
         try {
             while (!closed) {
                 Optional<AppliedState.Change> change = changes.next();
-                change.ifPresent(step -> wake(step.delta()));
+                change.ifPresent(next -> wake(next.delta()));
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -112,14 +112,14 @@ public final class ServiceWatches implements AutoCloseable {
 
     private void wake(StateDelta delta) {
         for (ServiceWatch watch : watches) {
-            if (concerns(delta, watch)) {
+            if (affects(delta, watch)) {
                 watch.wake();
             }
         }
     }
 
     /** Every node change counts, because a task is lost with its node without changing itself. */
-    private static boolean concerns(StateDelta delta, ServiceWatch watch) {
+    private static boolean affects(StateDelta delta, ServiceWatch watch) {
         return delta.restored() || !delta.nodes().isEmpty() || delta.services().contains(watch.serviceId());
     }
 

@@ -23,7 +23,7 @@ final class StoredSpec {
     private StoredSpec() {}
 
     /** Copies everything except the name and the task spec from a complete spec into the service. */
-    static Service.Builder into(Service.Builder service, ServiceSpec spec) {
+    static Service.Builder copyInto(Service.Builder service, ServiceSpec spec) {
         service.clearLabels()
                 .addAllLabels(spec.getLabelsList())
                 .setUpdate(spec.getUpdate())
@@ -76,7 +76,7 @@ final class StoredSpec {
         Optional<Revision> revision = state.currentRevision(service);
         TaskSpec none = TaskSpec.getDefaultInstance();
         return PreviousSpec.newBuilder()
-                .setSpec(of(service).setTask(TaskPolicies.with(none, revision.map(Revision::getTask).orElse(none))))
+                .setSpec(of(service).setTask(TaskPolicies.withPolicies(none, revision.map(Revision::getTask).orElse(none))))
                 .setRevision(service.getRevision())
                 .addAllSentFields(SentFields.of(service, revision).fields())
                 .setNextRevision(nextRevision);

@@ -16,22 +16,22 @@ public final class TaskPolicies {
     private TaskPolicies() {}
 
     /** True if two task specs are equal except for their policies. */
-    public static boolean onlyDiffer(TaskSpec one, TaskSpec other) {
-        return with(one, other).equals(other);
+    public static boolean equalIgnoringPolicies(TaskSpec first, TaskSpec second) {
+        return withPolicies(first, second).equals(second);
     }
 
     /** Returns the task spec with the policies of another. */
-    public static TaskSpec with(TaskSpec task, TaskSpec policies) {
+    public static TaskSpec withPolicies(TaskSpec task, TaskSpec policies) {
         TaskSpec.Builder changed = task.toBuilder().setRestart(policies.getRestart());
         changed.getContainerBuilder().setStopGracePeriod(policies.getContainer().getStopGracePeriod());
         return changed.build();
     }
 
     /** Copies the policies of a spec into all retained revisions, so that a rollback does not change them. */
-    static List<Mutation> intoRevisions(ClusterState state, Service service, TaskSpec policies) {
+    static List<Mutation> applyToRevisions(ClusterState state, Service service, TaskSpec policies) {
         return state.revisionsOf(service.getId())
                 .stream()
-                .map(revision -> revision.toBuilder().setTask(with(revision.getTask(), policies)).build())
+                .map(revision -> revision.toBuilder().setTask(withPolicies(revision.getTask(), policies)).build())
                 .filter(revision -> state.revision(service.getId(), revision.getNumber())
                         .filter(revision::equals)
                         .isEmpty())

@@ -22,15 +22,15 @@ record TaskQuery(ListTasksRequest request) {
     ResultPage<TaskView> run(ClusterState state, long nowMillis) throws RejectedException {
         ServiceViews views = new ServiceViews(state);
         TaskCells cells = new TaskCells(state, nowMillis);
-        return ResultPage.of(services(state).flatMap(service -> state.tasksOfService(service.id())
+        return ResultPage.of(serviceCursors(state).flatMap(service -> state.tasksOfService(service.id())
                 .stream()
                 .filter(task -> matches(state, task))
-                .map(task -> new Listed(service.task(task), task))), Listed::place,
-                listed -> withSpec(state, views.task(listed.task, cells.of(listed.task))),
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+                .map(task -> new PositionedTask(service.forTask(task), task))), PositionedTask::cursor,
+                positioned -> withSpec(state, views.task(positioned.task, cells.of(positioned.task))),
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
-    private record Listed(PageCursor place, Task task) {}
+    private record PositionedTask(PageCursor cursor, Task task) {}
 
     private TaskView withSpec(ClusterState state, TaskView view) {
         Task task = view.getTask();
@@ -45,29 +45,29 @@ record TaskQuery(ListTasksRequest request) {
      * Without a filter, includes services that are being removed, which still have tasks, and the empty service id,
      * which has the tasks that were unknown to the managers.
      */
-    private Stream<PageCursor> services(ClusterState state) throws RejectedException {
+    private Stream<PageCursor> serviceCursors(ClusterState state) throws RejectedException {
         if (request.getServicesCount() == 0) {
-            return Stream.concat(state.services().stream().map(TaskQuery::place), Stream.of(PageCursor.of("", "")));
+            return Stream.concat(state.services().stream().map(TaskQuery::cursor), Stream.of(PageCursor.of("", "")));
         }
-        List<Service> wanted = new ArrayList<>();
+        List<Service> requested = new ArrayList<>();
         for (String reference : request.getServicesList()) {
-            wanted.add(ObjectLookup.service(state, reference));
+            requested.add(ObjectLookup.service(state, reference));
         }
-        return wanted.stream().distinct().map(TaskQuery::place);
+        return requested.stream().distinct().map(TaskQuery::cursor);
     }
 
-    private static PageCursor place(Service service) {
+    private static PageCursor cursor(Service service) {
         return PageCursor.of(service.getName(), service.getId());
     }
 
     private boolean matches(ClusterState state, Task task) {
-        return ServiceQuery.anyPrefix(request.getIdsList(), task.getId())
+        return ServiceQuery.matchesAnyPrefix(request.getIdsList(), task.getId())
                 && (request.getDesiredStatesCount() == 0
                         || request.getDesiredStatesList().contains(task.getDesired().getState()))
                 && (request.getNodesCount() == 0 || request.getNodesList().contains(task.getNodeId())
                         || state.node(task.getNodeId()).map(Node::getName).filter(request.getNodesList()::contains)
                                 .isPresent())
                 && (request.getNamesCount() == 0
-                        || ServiceQuery.anyPrefix(request.getNamesList(), TaskName.of(state, task)));
+                        || ServiceQuery.matchesAnyPrefix(request.getNamesList(), TaskName.of(state, task)));
     }
 }

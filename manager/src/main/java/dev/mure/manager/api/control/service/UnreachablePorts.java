@@ -24,14 +24,14 @@ final class UnreachablePorts {
     private UnreachablePorts() {}
 
     /** Returns the name of a node with such a task; empty if no task has to be replaced. */
-    static Optional<String> node(ClusterState state, Service service, ServiceSpec before, ServiceSpec after) {
+    static Optional<String> findAffectedNode(ClusterState state, Service service, ServiceSpec before, ServiceSpec after) {
         return targets(before).containsAll(targets(after))
                 ? Optional.empty()
                 : state.tasksOfService(service.getId())
                         .stream()
-                        .filter(TaskStates::occupies)
+                        .filter(TaskStates::occupiesNode)
                         .flatMap(task -> state.node(task.getNodeId()).stream())
-                        .filter(node -> opensAtStart(node.getDescription()))
+                        .filter(node -> opensPortsOnlyAtStart(node.getDescription()))
                         .map(Node::getName)
                         .sorted()
                         .findFirst();
@@ -45,12 +45,12 @@ final class UnreachablePorts {
         return new Target(port.getProtocol() == PortConfig.Protocol.UDP, port.getTargetPort());
     }
 
-    private static boolean opensAtStart(NodeDescription node) {
+    private static boolean opensPortsOnlyAtStart(NodeDescription node) {
         return node.getPortsAtStart() || node.getRuntime().equals("process");
     }
 
     /** Returns the task spec with a forced update, so that its tasks are replaced. */
-    static TaskSpec anew(TaskSpec task) {
+    static TaskSpec forceReplacement(TaskSpec task) {
         return task.toBuilder().setForceUpdate(task.getForceUpdate() + 1).build();
     }
 

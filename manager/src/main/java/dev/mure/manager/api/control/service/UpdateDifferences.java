@@ -22,52 +22,52 @@ public final class UpdateDifferences {
      * @param requested the new spec, with the ids of its secrets, configs and networks
      * @param mutations the update's mutations
      */
-    public static List<String> of(ClusterState state, Service service, ServiceSpec wanted, List<Mutation> mutations) {
-        String before = digest(state, service);
-        return Stream.concat(ofSpec(state, service, wanted).map(SpecDifference::line),
-                pushedAnew(mutations).map(revision -> "task.container.image: "
+    public static List<String> asLines(ClusterState state, Service service, ServiceSpec requested, List<Mutation> mutations) {
+        String before = currentDigest(state, service);
+        return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
+                withMovedTag(mutations).map(revision -> "task.container.image: "
                         + revision.getTask().getContainer().getImage() + " was pushed anew: "
                         + (before.isEmpty() ? "(no digest)" : before) + " -> " + revision.getImageDigest()))
                 .toList();
     }
 
     /** Returns the differences of an update as structured data. */
-    static List<Difference> asData(ClusterState state, Service service, ServiceSpec wanted, List<Mutation> mutations) {
-        return Stream.concat(ofSpec(state, service, wanted),
-                pushedAnew(mutations).map(revision -> otherImage(digest(state, service), revision.getImageDigest())))
+    static List<Difference> asData(ClusterState state, Service service, ServiceSpec requested, List<Mutation> mutations) {
+        return Stream.concat(specDifferences(state, service, requested),
+                withMovedTag(mutations).map(revision -> digestDifference(currentDigest(state, service), revision.getImageDigest())))
                 .toList();
     }
 
     /** Returns the differences between two revisions of a service; either may be the older one. */
     static List<Difference> between(ClusterState state, Revision from, Revision to) {
-        boolean otherImage = (from.getTagMoved() || to.getTagMoved())
+        boolean digestChanged = (from.getTagMoved() || to.getTagMoved())
                 && !from.getImageDigest().equals(to.getImageDigest())
                 && from.getTask().getContainer().getImage().equals(to.getTask().getContainer().getImage());
-        return Stream.concat(SpecDifference.of(named(state, from), named(state, to)).stream(),
-                otherImage ? Stream.of(otherImage(from.getImageDigest(), to.getImageDigest())) : Stream.empty())
+        return Stream.concat(SpecDifference.of(specWithNames(state, from), specWithNames(state, to)).stream(),
+                digestChanged ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest())) : Stream.empty())
                 .toList();
     }
 
-    private static ServiceSpec named(ClusterState state, Revision revision) {
-        return PinnedNetworks.named(state, ServiceSpec.newBuilder().setTask(revision.getTask()).build());
+    private static ServiceSpec specWithNames(ClusterState state, Revision revision) {
+        return PinnedNetworks.withNames(state, ServiceSpec.newBuilder().setTask(revision.getTask()).build());
     }
 
-    private static Stream<Difference> ofSpec(ClusterState state, Service service, ServiceSpec wanted) {
+    private static Stream<Difference> specDifferences(ClusterState state, Service service, ServiceSpec requested) {
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(state).spec(service));
-        return SpecDifference.of(PinnedNetworks.named(state, before),
-                PinnedNetworks.named(state, SpecDefaults.complete(wanted, before))).stream();
+        return SpecDifference.of(PinnedNetworks.withNames(state, before),
+                PinnedNetworks.withNames(state, SpecDefaults.complete(requested, before))).stream();
     }
 
     /** Returns the new revisions whose tag now resolves to another image, a change that no spec shows. */
-    private static Stream<Revision> pushedAnew(List<Mutation> mutations) {
+    private static Stream<Revision> withMovedTag(List<Mutation> mutations) {
         return mutations.stream().map(Mutation::getPutRevision).filter(Revision::getTagMoved);
     }
 
-    private static String digest(ClusterState state, Service service) {
+    private static String currentDigest(ClusterState state, Service service) {
         return state.currentRevision(service).map(Revision::getImageDigest).orElse("");
     }
 
-    private static Difference otherImage(String before, String after) {
+    private static Difference digestDifference(String before, String after) {
         Difference.Builder difference = Difference.newBuilder().setField("image_digest");
         if (!before.isEmpty()) {
             difference.setBefore(before);

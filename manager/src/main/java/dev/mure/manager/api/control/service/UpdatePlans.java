@@ -2,7 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.control.Forecaster;
-import dev.mure.manager.api.control.Forecaster.Trial;
+import dev.mure.manager.api.control.Forecaster.DryRun;
 import dev.mure.manager.planning.forecast.Forecast;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -31,26 +31,26 @@ import java.util.Locale;
  */
 final class UpdatePlans {
 
-    private final Forecaster forecasts;
+    private final Forecaster forecaster;
     private final ImageResolver images;
 
-    UpdatePlans(Forecaster forecasts, ImageResolver images) {
-        this.forecasts = forecasts;
+    UpdatePlans(Forecaster forecaster, ImageResolver images) {
+        this.forecaster = forecaster;
         this.images = images;
     }
 
     PlanUpdateResponse plan(UpdateServiceRequest update)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Trial<UpdateServiceResponse> trial = forecasts.trial(new UpdateService(update, images.of(update)));
-        UpdateServiceResponse answer = trial.decided().answer();
-        Service service = trial.state().service(answer.getId()).orElseThrow();
-        ServiceSpec wanted = ResolvedSpec.of(trial.state(), answer.getId(), update.getSpec());
-        return forecast(trial, answer.getId())
-                .setEffect(answer.getEffect())
-                .setRevision(answer.getRevision())
-                .addAllDifferences(UpdateDifferences.of(trial.state(), service, wanted, trial.decided().mutations()))
-                .addAllChanges(UpdateDifferences.asData(trial.state(), service, wanted, trial.decided().mutations()))
-                .addAllWarnings(answer.getWarningsList())
+        DryRun<UpdateServiceResponse> dryRun = forecaster.dryRun(new UpdateService(update, images.resolve(update)));
+        UpdateServiceResponse response = dryRun.result().response();
+        Service service = dryRun.state().service(response.getId()).orElseThrow();
+        ServiceSpec requested = ResolvedSpec.of(dryRun.state(), response.getId(), update.getSpec());
+        return forecast(dryRun, response.getId())
+                .setEffect(response.getEffect())
+                .setRevision(response.getRevision())
+                .addAllDifferences(UpdateDifferences.asLines(dryRun.state(), service, requested, dryRun.result().mutations()))
+                .addAllChanges(UpdateDifferences.asData(dryRun.state(), service, requested, dryRun.result().mutations()))
+                .addAllWarnings(response.getWarningsList())
                 .build();
     }
 
@@ -58,44 +58,44 @@ final class UpdatePlans {
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         return switch (request.getChangeCase()) {
             case CONTROL -> {
-                Trial<ControlRolloutResponse> trial = forecasts.trial(new ControlRollout(request.getControl()));
-                yield steered(trial, trial.decided().answer().getServiceId(), trial.decided().answer().getRevision());
+                DryRun<ControlRolloutResponse> dryRun = forecaster.dryRun(new ControlRollout(request.getControl()));
+                yield planControlAction(dryRun, dryRun.result().response().getServiceId(), dryRun.result().response().getRevision());
             }
             case ROLLBACK -> {
-                Trial<RollbackServiceResponse> trial = forecasts.trial(new RollbackService(request.getRollback()));
-                yield steered(trial, trial.decided().answer().getId(), trial.decided().answer().getRevision());
+                DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(new RollbackService(request.getRollback()));
+                yield planControlAction(dryRun, dryRun.result().response().getId(), dryRun.result().response().getRevision());
             }
             case CHANGE_NOT_SET ->
                     throw new RejectedException(RejectedException.Kind.INVALID, "change: say what is to be planned: control or rollback");
         };
     }
 
-    private PlanUpdateResponse steered(Trial<?> trial, String serviceId, long revision) throws InterruptedException {
-        ClusterState state = trial.state();
+    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision) throws InterruptedException {
+        ClusterState state = dryRun.state();
         long current = state.service(serviceId).orElseThrow().getRevision();
         List<Difference> changes = UpdateDifferences.between(state, state.revision(serviceId, current).orElseThrow(),
                 state.revision(serviceId, revision).orElseThrow());
-        return forecast(trial, serviceId)
+        return forecast(dryRun, serviceId)
                 .setEffect(revision != current
                         ? Effect.NEW_REVISION
-                        : trial.decided().mutations().isEmpty() ? Effect.UNCHANGED : Effect.RESUMED)
+                        : dryRun.result().mutations().isEmpty() ? Effect.UNCHANGED : Effect.RESUMED)
                 .setRevision(revision)
-                .addAllDifferences(changes.stream().map(SpecDifference::line).toList())
+                .addAllDifferences(changes.stream().map(SpecDifference::format).toList())
                 .addAllChanges(changes)
                 .build();
     }
 
-    private PlanUpdateResponse.Builder forecast(Trial<?> trial, String serviceId) throws InterruptedException {
-        ClusterState state = trial.state();
-        Forecast forecast = forecasts.ahead(
-                mayGoOn -> Forecast.of(state, serviceId, trial.decided().mutations(), trial.nowMillis(), mayGoOn));
+    private PlanUpdateResponse.Builder forecast(DryRun<?> dryRun, String serviceId) throws InterruptedException {
+        ClusterState state = dryRun.state();
+        Forecast forecast = forecaster.simulate(
+                canContinue -> Forecast.of(state, serviceId, dryRun.result().mutations(), dryRun.nowMillis(), canContinue));
         PlanUpdateResponse.Builder plan = PlanUpdateResponse.newBuilder()
                 .setPeakExtraTasks(forecast.peakExtraTasks())
                 .addAllBlockers(forecast.blockers())
-                .setSlotsLeftOut(forecast.slotsLeftOut())
-                .setSlotsStaying(forecast.slotsStaying())
+                .setSlotsLeftOut(forecast.slotsOmitted())
+                .setSlotsStaying(forecast.slotsAfterPause())
                 .setIndex(state.index());
-        forecast.waves().forEach(wave -> plan.addWaves(wave(state, wave)));
+        forecast.waves().forEach(wave -> plan.addWaves(toPlannedWave(state, wave)));
         if (forecast.shutdownDelayMillis() > 0) {
             plan.setShutdownDelay(Durations.fromMillis(forecast.shutdownDelayMillis()));
         }
@@ -103,7 +103,7 @@ final class UpdatePlans {
         return plan;
     }
 
-    private static PlannedWave wave(ClusterState state, Forecast.Wave wave) {
+    private static PlannedWave toPlannedWave(ClusterState state, Forecast.Wave wave) {
         PlannedWave.Builder planned = PlannedWave.newBuilder();
         for (Forecast.Move move : wave.moves()) {
             planned.addSlots(PlannedSlot.newBuilder()

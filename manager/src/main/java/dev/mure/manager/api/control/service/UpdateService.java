@@ -53,8 +53,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
     @Override
     public DecisionResult<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Service service = ObjectLookup.service(pending, request.getService());
-        requireUnchangedSince(service);
-        if (ImportPhases.isUnderWay(service)) {
+        requireExpectedVersion(service);
+        if (ImportPhases.isInProgress(service)) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
                     + " is on its way from Docker Swarm: let 'mure import' finish, or type it again");
         }
@@ -63,24 +63,24 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         ServiceSpec after = SpecDefaults.complete(
                 ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
         requireSameIdentity(before, after);
-        ResolvedSpec.requireVolumes(pending, before.getTask(), after.getTask());
+        ResolvedSpec.requireCompatibleVolumes(pending, before.getTask(), after.getTask());
         RequestLogin login = ImageResolver.login(request);
-        login.requireFor(after.getTask());
+        login.validateFor(after.getTask());
         String digest = pending.currentRevision(service).map(Revision::getImageDigest).orElse("");
         boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
-        if (!sameImage || !TaskPolicies.onlyDiffer(before.getTask(), after.getTask())) {
+        if (!sameImage || !TaskPolicies.equalIgnoringPolicies(before.getTask(), after.getTask())) {
             CurrentSpec current = new CurrentSpec(pending, service);
-            return keepsRun || (sameImage && current.continuesRun(TaskPolicies.with(after.getTask(), before.getTask())))
+            return keepsRun || (sameImage && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())))
                     ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
                             nowMillis)
-                    : newRevision(pending, service, after, login, digest(before, after, digest), 0, List.of(),
+                    : newRevision(pending, service, after, login, nextDigest(before, after, digest), 0, List.of(),
                             nowMillis);
         }
-        Optional<String> late = UnreachablePorts.node(pending, service, before, after);
-        return late.isPresent()
-                ? newRevision(pending, service, after.toBuilder().setTask(UnreachablePorts.anew(after.getTask())).build(),
-                        login, digest, 0, List.of(UnreachablePorts.warning(late.get())), nowMillis)
-                : change(pending, service, before, after, login, nowMillis);
+        Optional<String> affectedNode = UnreachablePorts.findAffectedNode(pending, service, before, after);
+        return affectedNode.isPresent()
+                ? newRevision(pending, service, after.toBuilder().setTask(UnreachablePorts.forceReplacement(after.getTask())).build(),
+                        login, digest, 0, List.of(UnreachablePorts.warning(affectedNode.get())), nowMillis)
+                : updateInPlace(pending, service, before, after, login, nowMillis);
     }
 
     /** Returns the rejection for a service that was changed since the client read it. */
@@ -90,7 +90,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 + ": read it again and repeat the change");
     }
 
-    private void requireUnchangedSince(Service service) throws RejectedException {
+    private void requireExpectedVersion(Service service) throws RejectedException {
         if (service.getSpecVersion() != request.getSpecVersion()) {
             throw outOfSequence(service, request.getSpecVersion());
         }
@@ -109,11 +109,11 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
     }
 
     /** Returns the image digest of a new revision; empty if its first task resolves the digest. */
-    private String digest(ServiceSpec before, ServiceSpec after, String present) {
+    private String nextDigest(ServiceSpec before, ServiceSpec after, String currentDigest) {
         boolean kept = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_KEEP
-                && ImageName.same(before.getTask().getContainer().getImage(),
+                && ImageName.isSameImage(before.getTask().getContainer().getImage(),
                         after.getTask().getContainer().getImage());
-        return image.digest().orElse(kept ? present : "");
+        return image.digest().orElse(kept ? currentDigest : "");
     }
 
     /**
@@ -125,54 +125,54 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .mapToLong(Revision::getNumber)
                 .reduce(service.getRevision(), Math::max);
         SentFields sent = sentFields(pending, service, after, digest);
-        Revision revision = sent.into(Revision.newBuilder())
+        Revision revision = sent.storeIn(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
                 .setTask(after.getTask())
                 .setImageDigest(digest)
                 .setContinuesRun(continuesRun)
-                .setTagMoved(CurrentSpec.tagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
+                .setTagMoved(CurrentSpec.hasTagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
                 .setHostnameIsNodeName(
                         ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
                 .build();
-        List<Mutation> mutations = new ArrayList<>(TaskPolicies.intoRevisions(pending, service, after.getTask()));
+        List<Mutation> mutations = new ArrayList<>(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
         mutations.add(Mutation.newBuilder().setPutRevision(
-                image.describe(revision, pending.currentRevision(service), request.getImageChoice())).build());
-        mutations.add(put(pending, service, after, sent, number, nowMillis));
-        mutations.addAll(login.kept(service.getId()));
-        return decided(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
+                image.withDetails(revision, pending.currentRevision(service), request.getImageChoice())).build());
+        mutations.add(putService(pending, service, after, sent, number, nowMillis));
+        mutations.addAll(login.storeMutations(service.getId()));
+        return result(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
     }
 
-    private DecisionResult<UpdateServiceResponse> change(ClusterState pending, Service service, ServiceSpec before,
+    private DecisionResult<UpdateServiceResponse> updateInPlace(ClusterState pending, Service service, ServiceSpec before,
             ServiceSpec after, RequestLogin login, long nowMillis) throws RejectedException {
         List<Mutation> mutations = new ArrayList<>();
         boolean changed = !after.equals(before);
         if (changed || request.hasSent()) {
             Optional<Revision> current = pending.currentRevision(service);
             SentFields sent = sentFields(pending, service, after, current.map(Revision::getImageDigest).orElse(""));
-            mutations.addAll(TaskPolicies.intoRevisions(pending, service, after.getTask()));
-            current.filter(revision -> !sent.into(revision.toBuilder()).build().equals(revision))
-                    .map(revision -> sent.into(revision.toBuilder())
-                            .setTask(TaskPolicies.with(revision.getTask(), after.getTask())))
+            mutations.addAll(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+            current.filter(revision -> !sent.storeIn(revision.toBuilder()).build().equals(revision))
+                    .map(revision -> sent.storeIn(revision.toBuilder())
+                            .setTask(TaskPolicies.withPolicies(revision.getTask(), after.getTask())))
                     .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
-            mutations.add(put(pending, service, after, sent, service.getRevision(), nowMillis));
-            policyUnderWay(pending, service, before, after).ifPresent(mutations::add);
+            mutations.add(putService(pending, service, after, sent, service.getRevision(), nowMillis));
+            updateRolloutPolicy(pending, service, before, after).ifPresent(mutations::add);
         }
-        int written = mutations.size();
+        int specMutationCount = mutations.size();
         boolean resumes =
-                !request.getKeepPaused() && pending.rollout(service.getId()).filter(RolloutStates::paused).isPresent()
+                !request.getKeepPaused() && pending.rollout(service.getId()).filter(RolloutStates::isPaused).isPresent()
                         && (!changed || !onlyScales(before, after));
         if (resumes) {
             mutations.addAll(resume(NextState.of(pending, mutations, nowMillis), service.getId(), nowMillis));
         }
-        boolean resumed = !changed && mutations.size() > written;
-        mutations.addAll(login.kept(service.getId()));
+        boolean resumed = !changed && mutations.size() > specMutationCount;
+        mutations.addAll(login.storeMutations(service.getId()));
         if (image.details().isPresent()) {
-            NextState.of(pending, mutations, nowMillis).currentRevision(service).flatMap(image::widen)
-                    .ifPresent(wider -> mutations.add(Mutation.newBuilder().setPutRevision(wider).build()));
+            NextState.of(pending, mutations, nowMillis).currentRevision(service).flatMap(image::widenPlatforms)
+                    .ifPresent(widened -> mutations.add(Mutation.newBuilder().setPutRevision(widened).build()));
         }
-        Effect other = !changed && mutations.size() == written ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
-        return decided(pending, service, resumed ? Effect.RESUMED : other, service.getRevision(), mutations,
+        Effect effect = !changed && mutations.size() == specMutationCount ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
+        return result(pending, service, resumed ? Effect.RESUMED : effect, service.getRevision(), mutations,
                 List.of());
     }
 
@@ -180,17 +180,17 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
      * Applies the new policy to an unfinished rollout, if the policy that the rollout uses (update or rollback) has
      * changed.
      */
-    private static Optional<Mutation> policyUnderWay(ClusterState pending, Service service, ServiceSpec before,
+    private static Optional<Mutation> updateRolloutPolicy(ClusterState pending, Service service, ServiceSpec before,
             ServiceSpec after) {
         return pending.rollout(service.getId())
-                .filter(rollout -> RolloutStates.underWay(rollout) || RolloutStates.paused(rollout))
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
                 .filter(rollout -> !policyFor(rollout, after).equals(policyFor(rollout, before)))
                 .map(rollout -> rollout.toBuilder().setPolicy(policyFor(rollout, after)).build())
                 .map(rollout -> Mutation.newBuilder().setPutRollout(rollout).build());
     }
 
     private static UpdateConfig policyFor(Rollout rollout, ServiceSpec spec) {
-        return RolloutStates.rollback(rollout) ? spec.getRollback() : spec.getUpdate();
+        return RolloutStates.isRollback(rollout) ? spec.getRollback() : spec.getUpdate();
     }
 
     private static boolean onlyScales(ServiceSpec before, ServiceSpec after) {
@@ -203,7 +203,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
     }
 
     /** Returns the details of the image that the service runs after the update. */
-    private ImageDetails details(ClusterState pending, Service service, long revision, List<Mutation> mutations) {
+    private ImageDetails imageDetails(ClusterState pending, Service service, long revision, List<Mutation> mutations) {
         return image.details().or(() -> pending.revision(service.getId(), revision)
                 .or(() -> mutations.stream().map(Mutation::getPutRevision)
                         .filter(put -> put.getNumber() == revision).findFirst())
@@ -223,16 +223,16 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return current.map(Revision::getImageDigest).equals(Optional.of(digest)) ? kept : kept.withoutImage();
     }
 
-    private static Mutation put(ClusterState pending, Service service, ServiceSpec after, SentFields sent,
+    private static Mutation putService(ClusterState pending, Service service, ServiceSpec after, SentFields sent,
             long revision, long nowMillis) {
         return Mutation.newBuilder()
-                .setPutService(StoredSpec.into(sent.into(service.toBuilder()), after)
+                .setPutService(StoredSpec.copyInto(sent.storeIn(service.toBuilder()), after)
                         .setRevision(revision)
                         .setPrevious(StoredSpec.previous(pending, service, revision).setUpdatedClockMillis(nowMillis)))
                 .build();
     }
 
-    private DecisionResult<UpdateServiceResponse> decided(ClusterState pending, Service service, Effect effect,
+    private DecisionResult<UpdateServiceResponse> result(ClusterState pending, Service service, Effect effect,
             long revision, List<Mutation> mutations, List<String> warnings) {
         return new DecisionResult<>(mutations, Optional.empty(), UpdateServiceResponse.newBuilder()
                 .setId(service.getId())
@@ -241,7 +241,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .setIndex(NextState.index(pending, mutations))
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
-                        details(pending, service, revision, mutations)))
+                        imageDetails(pending, service, revision, mutations)))
                 .addAllWarnings(warnings)
                 .addAllWarnings(SpecWarnings.of(request.getSpec()))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))

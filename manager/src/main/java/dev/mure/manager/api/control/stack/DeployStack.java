@@ -51,16 +51,16 @@ final class DeployStack implements Decision<DeployStackResponse> {
     public DecisionResult<DeployStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         StackSpec spec = request.getStack();
         checkStructure(spec);
-        Optional<NamedObject> known = StackMembers.known(pending, spec.getName());
-        Stack present = known.map(NamedObject::getStack)
-                .filter(stack -> StackStates.underWay(stack.getRollout())
+        Optional<NamedObject> existing = StackMembers.findRecord(pending, spec.getName());
+        Stack current = existing.map(NamedObject::getStack)
+                .filter(stack -> StackStates.isInProgress(stack.getRollout())
                         || !StackMembers.services(pending, spec.getName()).isEmpty())
                 .orElse(Stack.getDefaultInstance());
-        boolean replaces = StackStates.underWay(present.getRollout());
-        StackRollout unfinished = replaces ? present.getRollout() : StackRollout.getDefaultInstance();
+        boolean replaces = StackStates.isInProgress(current.getRollout());
+        StackRollout unfinished = replaces ? current.getRollout() : StackRollout.getDefaultInstance();
 
-        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
-        DeployStackResponse.Builder answer = DeployStackResponse.newBuilder();
+        TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
+        DeployStackResponse.Builder response = DeployStackResponse.newBuilder();
         StackRollout.Builder rollout = StackRollout.newBuilder()
                 .setIndex(pending.index() + 1)
                 .setState(RolloutState.ROLLOUT_STATE_UPDATING)
@@ -68,30 +68,30 @@ final class DeployStack implements Decision<DeployStackResponse> {
                 .setStartedAt(StateTime.wallTime(pending, nowMillis))
                 .addAllReplacedFileIds(unfinished.getReplacedFileIdsList())
                 .addAllNewObjectIds(unfinished.getNewObjectIdsList());
-        new StackObjects(series, ids, rollout, answer).make(spec);
-        FileConsumers files = new FileConsumers(series.state(), rollout.getReplacedFileIdsList());
+        new StackObjects(transaction, ids, rollout, response).apply(spec);
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(
-                new StackPlanBuilder(series, ids, images, files, answer).of(request, StackStates.deployed(present),
+                new StackPlanBuilder(transaction, ids, images, consumers, response).build(request, StackStates.deployed(current),
                         unfinished));
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
-        StackStates.lastCompleted(present).ifPresent(next::setPrevious);
-        boolean changes = replaces || rollout.getReplacedFileIdsCount() > 0
-                || rollout.getStepsList().stream().anyMatch(ReadySteps::isOpen);
+        StackStates.lastCompleted(current).ifPresent(next::setPrevious);
+        boolean hasChanges = replaces || rollout.getReplacedFileIdsCount() > 0
+                || rollout.getStepsList().stream().anyMatch(ReadySteps::isUnfinished);
         // Also store the stack if only its dependencies or deployed settings change, or to confirm the state after a
         // rollback as the desired one.
-        if (changes || present.getRollout().getState() != RolloutState.ROLLOUT_STATE_COMPLETED
-                || !StackStates.dependencies(present).equals(StackStates.dependencies(next.build()))
-                || !StackStates.deployed(present).equals(StackStates.deployed(next.build()))) {
-            String id = known.map(NamedObject::getId).orElseGet(ids::next);
-            ReconcileStack.begin(series, ids,
+        if (hasChanges || current.getRollout().getState() != RolloutState.ROLLOUT_STATE_COMPLETED
+                || !StackStates.dependencies(current).equals(StackStates.dependencies(next.build()))
+                || !StackStates.deployed(current).equals(StackStates.deployed(next.build()))) {
+            String id = existing.map(NamedObject::getId).orElseGet(ids::next);
+            ReconcileStack.begin(transaction, ids,
                     NamedObject.newBuilder().setId(id).setName(spec.getName()).setStack(next).build());
-            answer.addAllWarnings(JobWarnings.of(series.state(),
-                    series.state().object(id).orElseThrow().getStack().getRollout(), nowMillis));
+            response.addAllWarnings(JobWarnings.of(transaction.state(),
+                    transaction.state().object(id).orElseThrow().getStack().getRollout(), nowMillis));
         }
-        return new DecisionResult<>(series.mutations(), Optional.empty(), answer
-                .setRolloutIndex(changes ? rollout.getIndex() : 0)
-                .setIndex(NextState.index(pending, series.mutations()))
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), response
+                .setRolloutIndex(hasChanges ? rollout.getIndex() : 0)
+                .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
     }
 

@@ -26,24 +26,24 @@ import java.util.stream.Collectors;
  */
 record ExportedStack(ClusterState state, String name) {
 
-    ExportStackResponse answer() throws RejectedException {
+    ExportStackResponse export() throws RejectedException {
         List<Service> services = StackMembers.services(state, name);
         if (services.isEmpty()) {
             throw StackMembers.notFound(name);
         }
-        Stack known = StackMembers.known(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
-        ExportStackResponse.Builder answer = ExportStackResponse.newBuilder();
-        if (StackStates.underWay(known.getRollout())) {
-            answer.addWarnings("stack " + name + " is being changed: this is what its services are just now");
+        Stack stored = StackMembers.findRecord(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        ExportStackResponse.Builder response = ExportStackResponse.newBuilder();
+        if (StackStates.isInProgress(stored.getRollout())) {
+            response.addWarnings("stack " + name + " is being changed: this is what its services are just now");
         }
-        StackSpec.Builder stack = answer.getStackBuilder().setName(name);
+        StackSpec.Builder stack = response.getStackBuilder().setName(name);
         StackMembers.objects(state, name).forEach(object -> add(stack, object));
         Set<String> names = services.stream().map(Service::getName).collect(Collectors.toSet());
-        Map<String, List<String>> dependencies = StackStates.dependencies(known);
-        Map<String, DeployedSettings> deployed = StackStates.deployed(known);
+        Map<String, List<String>> dependencies = StackStates.dependencies(stored);
+        Map<String, DeployedSettings> deployed = StackStates.deployed(stored);
         for (Service service : services) {
             ServiceSpec spec = new ServiceViews(state).spec(service);
-            ServiceSpec.Builder exported = byNames(spec).toBuilder();
+            ServiceSpec.Builder exported = withoutIds(spec).toBuilder();
             // Omit the default, because deploying an export that specifies it would reset the replica count.
             if (spec.getReplicated().getReplicas() == 1
                     && !deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance())
@@ -53,11 +53,11 @@ record ExportedStack(ClusterState state, String name) {
             stack.addServicesBuilder().setSpec(exported).addAllDependsOn(
                     dependencies.getOrDefault(service.getName(), List.of()).stream().filter(names::contains).toList());
             FileReference.in(spec.getTask()).flatMap(file -> file.in(state).stream()).filter(NamedObject::getSuperseded)
-                    .forEach(file -> answer.addWarnings("service " + service.getName() + " has another version of "
-                            + StackObjects.word(file.getKindCase()) + " " + file.getName()
+                    .forEach(file -> response.addWarnings("service " + service.getName() + " has another version of "
+                            + StackObjects.kindName(file.getKindCase()) + " " + file.getName()
                             + " than the present one, which a deployment of this file gives it"));
         }
-        return answer.build();
+        return response.build();
     }
 
     private static void add(StackSpec.Builder stack, NamedObject object) {
@@ -70,8 +70,8 @@ record ExportedStack(ClusterState state, String name) {
         }
     }
 
-    private ServiceSpec byNames(ServiceSpec spec) {
-        ServiceSpec.Builder named = PinnedNetworks.named(state, spec).toBuilder();
+    private ServiceSpec withoutIds(ServiceSpec spec) {
+        ServiceSpec.Builder named = PinnedNetworks.withNames(state, spec).toBuilder();
         ContainerSpec.Builder container = named.getTaskBuilder().clearForceUpdate().getContainerBuilder();
         container.getSecretsBuilderList().forEach(secret -> secret.clearSecretId().clearTemplateDriver());
         container.getConfigsBuilderList().forEach(config -> config.clearConfigId().clearTemplateDriver());

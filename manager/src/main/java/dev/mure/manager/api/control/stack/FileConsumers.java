@@ -18,7 +18,7 @@ import java.util.List;
 /** Finds the services in the whole cluster that use a secret or config that a deployment has replaced. */
 final class FileConsumers {
 
-    private static final int CONTINUED_RUNS = NewFields.in(Revision.newBuilder().setContinuesRun(1).build()).level();
+    private static final int CONTINUED_RUNS_LEVEL = NewFields.of(Revision.newBuilder().setContinuesRun(1).build()).level();
 
     private final ClusterState state;
     private final List<NamedObject> current;
@@ -41,7 +41,7 @@ final class FileConsumers {
     }
 
     /** Returns the services that refer to a version other than the current one, ordered by name. */
-    List<Service> outdated() {
+    List<Service> outdatedServices() {
         return current.isEmpty()
                 ? List.of()
                 : state.services().stream()
@@ -54,7 +54,7 @@ final class FileConsumers {
         return state.currentRevision(service).stream()
                 .flatMap(revision -> FileReference.in(revision.getTask()))
                 .filter(used -> current.stream().anyMatch(
-                        file -> used.isOf(file.getKindCase(), file.getName()) && !used.id().equals(file.getId())))
+                        file -> used.refersTo(file.getKindCase(), file.getName()) && !used.id().equals(file.getId())))
                 .distinct()
                 .toList();
     }
@@ -63,21 +63,21 @@ final class FileConsumers {
      * Updates a job to the current versions without running it again, because its owner decides when it runs and its
      * work cannot be rolled back. Returns false if an older manager does not support that.
      */
-    boolean updateJob(TransactionBuilder series, Service job) throws RejectedException {
-        if (!series.state().mayUseLevel(CONTINUED_RUNS)) {
+    boolean updateJob(TransactionBuilder transaction, Service job) throws RejectedException {
+        if (!transaction.state().canUseLevel(CONTINUED_RUNS_LEVEL)) {
             return false;
         }
-        ServiceSpec spec = updated(new ServiceViews(series.state()).spec(job));
-        series.add(new UpdateService(StepApplier.request(job, spec).build(), ResolvedImage.NONE, true));
+        ServiceSpec spec = withCurrentVersions(new ServiceViews(transaction.state()).spec(job));
+        transaction.add(new UpdateService(StepApplier.request(job, spec).build(), ResolvedImage.NONE, true));
         return true;
     }
 
     /** Returns the spec with the current versions. */
-    ServiceSpec updated(ServiceSpec spec) {
-        ServiceSpec moved = spec;
+    ServiceSpec withCurrentVersions(ServiceSpec spec) {
+        ServiceSpec result = spec;
         for (NamedObject file : current) {
-            moved = PinnedFiles.move(moved, file.getKindCase(), file.getName(), file.getId());
+            result = PinnedFiles.withVersion(result, file.getKindCase(), file.getName(), file.getId());
         }
-        return moved;
+        return result;
     }
 }

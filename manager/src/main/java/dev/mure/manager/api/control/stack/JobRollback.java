@@ -24,37 +24,37 @@ import java.util.List;
  * Rolls back a job, whose work cannot be undone. An unfinished job is kept with its tasks and their logs, but starts no
  * more tasks, because a retry would run against the previous release.
  */
-record JobRollback(TransactionBuilder series, Service job) {
+record JobRollback(TransactionBuilder transaction, Service job) {
 
     /**
      * Keeps the job if possible. Returns false if it is to be removed instead: it never ran, or the deployment added it
      * and it finished.
      */
-    boolean keep(StackStep.Builder step) throws RejectedException {
-        if (JobRuns.isFinished(series.state(), job)) {
+    boolean tryKeep(StackStep.Builder step) throws RejectedException {
+        if (JobRuns.isFinished(transaction.state(), job)) {
             return step.hasBefore();
         }
-        List<Slot> slots = Slot.existingOf(series.state(), job.getId());
+        List<Slot> slots = Slot.existingOf(transaction.state(), job.getId());
         int attempted = (int) slots.stream().filter(this::wasAttempted).count();
         if (attempted == 0) {
             return false;
         }
-        ServiceSpec.Builder spec = new ServiceViews(series.state()).spec(job).toBuilder();
+        ServiceSpec.Builder spec = new ServiceViews(transaction.state()).spec(job).toBuilder();
         spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
         if (spec.hasReplicatedJob()) {
             spec.getReplicatedJobBuilder().setTotalCompletions(attempted);
         }
-        series.add(new UpdateService(StepApplier.request(job, spec.build()).build(), ResolvedImage.NONE));
-        series.add(slots.stream().flatMap(slot -> cancel(slot).stream()).toList());
+        transaction.add(new UpdateService(StepApplier.request(job, spec.build()).build(), ResolvedImage.NONE));
+        transaction.add(slots.stream().flatMap(slot -> cancel(slot).stream()).toList());
         step.setDeployed(ManualChanges.record(spec.build(), false).toBuilder()
                 .setUnfinishedRevision(job.getRevision()));
         return true;
     }
 
     private boolean wasAttempted(Slot slot) {
-        CurrentSpec current = new CurrentSpec(series.state(), job);
-        return slot.tasks().stream().anyMatch(task -> current.inRun(task)
-                && (TaskStates.ended(task) || JobRuns.isStarted(series.state(), task)));
+        CurrentSpec current = new CurrentSpec(transaction.state(), job);
+        return slot.tasks().stream().anyMatch(task -> current.isInCurrentRun(task)
+                && (TaskStates.isTerminal(task) || JobRuns.isStarted(transaction.state(), task)));
     }
 
     /**
@@ -66,8 +66,8 @@ record JobRollback(TransactionBuilder series, Service job) {
         List<Mutation> mutations = new ArrayList<>();
         for (Task task : slot.tasks()) {
             boolean pending =
-                    TaskStates.wanted(task) && !TaskStates.ended(task) && !JobRuns.isStarted(series.state(), task);
-            if ((pending || !attempted) && TaskStates.before(task.getDesired().getState(), desired)) {
+                    TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !JobRuns.isStarted(transaction.state(), task);
+            if ((pending || !attempted) && TaskStates.isBefore(task.getDesired().getState(), desired)) {
                 mutations.add(Mutation.newBuilder()
                         .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(desired))
                         .build());

@@ -27,21 +27,21 @@ final class JobWarnings {
 
     private static Optional<String> of(ClusterState state, StackRollout rollout, StackStep step, Service job,
             long nowMillis) {
-        boolean back = StackStates.rollback(rollout);
+        boolean rollingBack = StackStates.isRollback(rollout);
         if (!JobRuns.isRunning(state, job)) {
             return Optional.of("job " + job.getName() + " did not complete, and stays until the next deployment:"
                     + " 'mure service logs " + job.getName() + "' shows its whole log")
-                    .filter(_ -> back && JobRuns.isAbandoned(state, job, step.getDeployed()));
+                    .filter(_ -> rollingBack && JobRuns.isAbandoned(state, job, step.getDeployed()));
         }
         if (JobWaits.isOverdue(step, nowMillis)) {
-            return Optional.of(overdue(job.getName())).filter(line -> back && !rollout.getMessage().contains(line));
+            return Optional.of(overdueMessage(job.getName())).filter(line -> rollingBack && !rollout.getMessage().contains(line));
         }
-        return Optional.of("job " + job.getName() + " is still running, and the " + (back ? "rollback" : "deployment")
+        return Optional.of("job " + job.getName() + " is still running, and the " + (rollingBack ? "rollback" : "deployment")
                 + " waits for it: " + stopCommand(job.getName()))
-                .filter(_ -> step.getWaitDeadlineClockMillis() > 0 && StackStates.underWay(rollout));
+                .filter(_ -> step.getWaitDeadlineClockMillis() > 0 && StackStates.isInProgress(rollout));
     }
 
-    static String overdue(String job) {
+    static String overdueMessage(String job) {
         return "job " + job + " did not finish within the progress deadline and keeps running: " + stopCommand(job);
     }
 

@@ -19,11 +19,11 @@ import java.util.Optional;
 record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
 
     /** Time for which a stack without services is retained, so that users can still query its outcome. */
-    private static final Duration AFTERLIFE = Duration.ofMinutes(10);
+    private static final Duration EMPTY_STACK_RETENTION = Duration.ofMinutes(10);
 
     /** Stores a stack whose rollout or rollback is starting, with the first steps already applied. */
-    static void begin(TransactionBuilder series, IdSource ids, NamedObject stack) {
-        series.put(advanced(series, ids, stack));
+    static void begin(TransactionBuilder transaction, IdSource ids, NamedObject stack) {
+        transaction.put(advance(transaction, ids, stack));
     }
 
     @Override
@@ -34,34 +34,34 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
         }
         NamedObject stack = found.get();
         StackRollout rollout = stack.getStack().getRollout();
-        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
+        TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (stack.getStack().getRemoved()) {
-            removeNetworks(series, stack.getName());
-        } else if (StackStates.underWay(rollout)) {
-            NamedObject next = advanced(series, ids, stack);
+            removeNetworks(transaction, stack.getName());
+        } else if (StackStates.isInProgress(rollout)) {
+            NamedObject next = advance(transaction, ids, stack);
             if (!next.equals(stack)) {
-                series.put(next);
+                transaction.put(next);
             }
-        } else if (nowMillis >= rollout.getEndedClockMillis() + AFTERLIFE.toMillis() && rollout.getStepsList().stream()
+        } else if (nowMillis >= rollout.getEndedClockMillis() + EMPTY_STACK_RETENTION.toMillis() && rollout.getStepsList().stream()
                 .allMatch(step -> step.getFilesOnly() || pending.serviceByName(step.getServiceName()).isEmpty())) {
-            series.removeObject(id);
+            transaction.removeObject(id);
         }
-        return new DecisionResult<>(series.mutations(), Optional.empty(), !series.mutations().isEmpty(), rollout.getAuthor());
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), !transaction.mutations().isEmpty(), rollout.getAuthor());
     }
 
-    private static NamedObject advanced(TransactionBuilder series, IdSource ids, NamedObject stack) {
+    private static NamedObject advance(TransactionBuilder transaction, IdSource ids, NamedObject stack) {
         NamedObject.Builder next = stack.toBuilder();
-        new StackRolloutRound(series, ids, next.getStackBuilder().getRolloutBuilder()).advance();
+        new StackRolloutRound(transaction, ids, next.getStackBuilder().getRolloutBuilder()).advance();
         return next.build();
     }
 
     /** Removes the networks, and then the stack itself, once the last task has left them. */
-    private void removeNetworks(TransactionBuilder series, String name) {
+    private void removeNetworks(TransactionBuilder transaction, String name) {
         List<NamedObject> networks =
-                StackMembers.objects(series.state(), name).stream().filter(NamedObject::hasNetwork).toList();
-        if (networks.stream().noneMatch(network -> RemoveNetwork.waitsForStops(series.state(), network.getId()))) {
-            networks.forEach(network -> StackObjects.removeIfUnused(series, network));
-            series.removeObject(id);
+                StackMembers.objects(transaction.state(), name).stream().filter(NamedObject::hasNetwork).toList();
+        if (networks.stream().noneMatch(network -> RemoveNetwork.hasOnlyStoppingTasks(transaction.state(), network.getId()))) {
+            networks.forEach(network -> StackObjects.removeIfUnused(transaction, network));
+            transaction.removeObject(id);
         }
     }
 }

@@ -21,30 +21,30 @@ record RemoveStack(String name, IdSource ids) implements Decision<RemoveStackRes
 
     @Override
     public DecisionResult<RemoveStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
+        TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         List<Service> services = StackMembers.services(pending, name);
-        List<NamedObject> remains = StackMembers.objects(pending, name);
-        Optional<NamedObject> known = StackMembers.known(pending, name);
-        if (services.isEmpty() && remains.isEmpty() && known.isEmpty()) {
+        List<NamedObject> objects = StackMembers.objects(pending, name);
+        Optional<NamedObject> existing = StackMembers.findRecord(pending, name);
+        if (services.isEmpty() && objects.isEmpty() && existing.isEmpty()) {
             throw StackMembers.notFound(name);
         }
-        RemoveStackResponse.Builder answer = RemoveStackResponse.newBuilder().setIndex(pending.index() + 1);
+        RemoveStackResponse.Builder response = RemoveStackResponse.newBuilder().setIndex(pending.index() + 1);
         for (Service service : services) {
-            series.add(new RemoveService(service.getId()));
-            answer.addChanges(change("service", service.getName(), Effect.REMOVED));
+            transaction.add(new RemoveService(service.getId()));
+            response.addChanges(change("service", service.getName(), Effect.REMOVED));
         }
-        for (NamedObject object : remains) {
-            boolean goes = RemoveNetwork.waitsForStops(series.state(), object.getId())
-                    || StackObjects.removeIfUnused(series, object);
-            answer.addChanges(change(StackObjects.word(object.getKindCase()), object.getName(),
-                    goes ? Effect.REMOVED : Effect.LEFT));
+        for (NamedObject object : objects) {
+            boolean removed = RemoveNetwork.hasOnlyStoppingTasks(transaction.state(), object.getId())
+                    || StackObjects.removeIfUnused(transaction, object);
+            response.addChanges(change(StackObjects.kindName(object.getKindCase()), object.getName(),
+                    removed ? Effect.REMOVED : Effect.LEFT));
         }
-        series.put(NamedObject.newBuilder()
-                .setId(known.map(NamedObject::getId).orElseGet(ids::next))
+        transaction.put(NamedObject.newBuilder()
+                .setId(existing.map(NamedObject::getId).orElseGet(ids::next))
                 .setName(name)
                 .setStack(Stack.newBuilder().setRemoved(true))
                 .build());
-        return new DecisionResult<>(series.mutations(), Optional.empty(), answer.build());
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), response.build());
     }
 
     private static StackChange change(String kind, String name, Effect effect) {

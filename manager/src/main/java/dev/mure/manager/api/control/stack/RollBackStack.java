@@ -26,30 +26,30 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
 
     @Override
     public DecisionResult<RollBackStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        Optional<NamedObject> known = StackMembers.known(pending, name);
-        Stack stack = known.map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
-        if (StackMembers.services(pending, name).isEmpty() && !StackStates.underWay(stack.getRollout())) {
+        Optional<NamedObject> existing = StackMembers.findRecord(pending, name);
+        Stack stack = existing.map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        if (StackMembers.services(pending, name).isEmpty() && !StackStates.isInProgress(stack.getRollout())) {
             throw StackMembers.notFound(name);
         }
         StackRollout target = StackStates.rollbackTarget(stack)
-                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "stack " + ObjectLookup.plain(name)
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "stack " + ObjectLookup.formatReference(name)
                         + " has no earlier deployment to go back to: deploy the files that you want"));
-        TransactionBuilder series = new TransactionBuilder(pending, nowMillis);
+        TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
-            if (!StackStates.underWay(target)) {
-                catchUp(rollout, stack);
+            if (!StackStates.isInProgress(target)) {
+                refreshFinishedRollout(rollout, stack);
             }
-            new StackRolloutRound(series, ids, rollout).turnBack("manually requested rollback");
+            new StackRolloutRound(transaction, ids, rollout).startRollback("manually requested rollback");
             Stack.Builder next = stack.toBuilder().setRollout(rollout);
             if (target.getIndex() == stack.getPrevious().getIndex()) {
                 next.clearPrevious();
             }
-            ReconcileStack.begin(series, ids, known.orElseThrow().toBuilder().setStack(next).build());
+            ReconcileStack.begin(transaction, ids, existing.orElseThrow().toBuilder().setStack(next).build());
         }
-        return new DecisionResult<>(series.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
-                .setIndex(NextState.index(pending, series.mutations()))
+                .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
     }
 
@@ -57,7 +57,7 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
      * Prepares a finished rollout for its rollback: its deadlines have expired, and a later rollout may have newer
      * records of the services.
      */
-    private static void catchUp(StackRollout.Builder rollout, Stack stack) {
+    private static void refreshFinishedRollout(StackRollout.Builder rollout, Stack stack) {
         Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             step.clearWaitDeadlineClockMillis();

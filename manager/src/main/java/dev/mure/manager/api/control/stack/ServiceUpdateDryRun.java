@@ -30,58 +30,58 @@ import java.util.stream.Collectors;
  *
  * @param warnings receives the warnings about the service
  */
-record ServiceUpdateDryRun(TransactionBuilder trial, IdSource ids, Service present, Consumer<List<String>> warnings) {
+record ServiceUpdateDryRun(TransactionBuilder dryRun, IdSource ids, Service service, Consumer<List<String>> warnings) {
 
     /** Completes the step's next version, and returns true if the service has to be updated. */
     boolean run(StackStep.Builder step, StackChange.Builder change) throws RejectedException {
-        ClusterState before = trial.state();
-        ServiceSpec old = new ServiceViews(before).spec(present);
+        ClusterState before = dryRun.state();
+        ServiceSpec oldSpec = new ServiceViews(before).spec(service);
         ServiceVersion.Builder next = step.getNextBuilder();
-        boolean namesReplicas = next.getSpec().getReplicated().hasReplicas();
-        if (!namesReplicas && !step.getDeployed().getNamesReplicas()) {
-            keepReplicas(next, old);
-        } else if (isScheduledRun(step, old)) {
+        boolean specifiesReplicas = next.getSpec().getReplicated().hasReplicas();
+        if (!specifiesReplicas && !step.getDeployed().getNamesReplicas()) {
+            keepReplicas(next, oldSpec);
+        } else if (isScheduledRun(step, oldSpec)) {
             warnings.accept(
                     List.of("was scaled up from 0 and has a run in progress, so it keeps its replicas this time"));
             next.setDeployed(step.getDeployed());
             return false;
         }
-        DecisionResult<UpdateServiceResponse> updated = new StepApplier(trial, ids).update(present, next.build());
-        Effect effect = updated.answer().getEffect();
-        Service after = trial.state().service(present.getId()).orElseThrow();
-        ServiceSpec stored = new ServiceViews(trial.state()).spec(after);
-        next.setDeployed(ManualChanges.record(stored, namesReplicas))
-                .setKeepsTasks(new CurrentSpec(before, present).run() == new CurrentSpec(trial.state(), after).run());
-        warnings.accept(updated.answer().getWarningsList());
+        DecisionResult<UpdateServiceResponse> updated = new StepApplier(dryRun, ids).update(service, next.build());
+        Effect effect = updated.response().getEffect();
+        Service after = dryRun.state().service(service.getId()).orElseThrow();
+        ServiceSpec stored = new ServiceViews(dryRun.state()).spec(after);
+        next.setDeployed(ManualChanges.record(stored, specifiesReplicas))
+                .setKeepsTasks(new CurrentSpec(before, service).run() == new CurrentSpec(dryRun.state(), after).run());
+        warnings.accept(updated.response().getWarningsList());
 
         if (effect == Effect.RESUMED) {
             change.addDifferences("its paused update is resumed");
         }
-        boolean abandoned = JobRuns.isAbandoned(before, present, step.getDeployed());
+        boolean abandoned = JobRuns.isAbandoned(before, service, step.getDeployed());
         if (abandoned) {
             change.addDifferences("its last run did not complete");
         }
-        List<String> differences = UpdateDifferences.of(before, present, stored, updated.mutations());
+        List<String> differences = UpdateDifferences.asLines(before, service, stored, updated.mutations());
         change.addAllDifferences(differences);
         boolean stopsTasks = !next.getKeepsTasks()
-                || after.getReplicated().getReplicas() < present.getReplicated().getReplicas();
+                || after.getReplicated().getReplicas() < service.getReplicated().getReplicas();
         if (stopsTasks && ShutdownDelay.millis(after) > 0) {
             change.setShutdownDelay(Durations.fromMillis(ShutdownDelay.millis(after)));
         }
-        List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), old, stored);
+        List<String> overwritten = ManualChanges.overwritten(step.getDeployed(), oldSpec, stored);
         if (!overwritten.isEmpty()) {
             warnings.accept(List.of("the deployment overwrites what was changed by hand: "
-                    + overwritten.stream().map(path -> described(path, differences))
+                    + overwritten.stream().map(path -> describe(path, differences))
                             .collect(Collectors.joining(", "))));
         }
         return abandoned || effect != Effect.UNCHANGED;
     }
 
-    private static void keepReplicas(ServiceVersion.Builder next, ServiceSpec old) {
+    private static void keepReplicas(ServiceVersion.Builder next, ServiceSpec oldSpec) {
         ServiceSpec.ModeCase mode = next.getSpec().getModeCase();
-        if (old.hasReplicated()
+        if (oldSpec.hasReplicated()
                 && (mode == ServiceSpec.ModeCase.REPLICATED || mode == ServiceSpec.ModeCase.MODE_NOT_SET)) {
-            next.setKeepsReplicas(true).getSpecBuilder().setReplicated(old.getReplicated());
+            next.setKeepsReplicas(true).getSpecBuilder().setReplicated(oldSpec.getReplicated());
         }
     }
 
@@ -89,18 +89,18 @@ record ServiceUpdateDryRun(TransactionBuilder trial, IdSource ids, Service prese
      * Detects a run started by an external scheduler: the file specifies 0 replicas and no restarts, and the scheduler
      * scales the service up. Such a run is not interrupted just to reset the replica count.
      */
-    private boolean isScheduledRun(StackStep.Builder step, ServiceSpec old) throws RejectedException {
-        ServiceSpec wanted = step.getNext().getSpec();
-        if (!wanted.getReplicated().hasReplicas() || wanted.getReplicated().getReplicas() > 0
-                || old.getTask().getRestart().getCondition() != RestartPolicy.Condition.NONE
-                || !ManualChanges.overwritten(step.getDeployed(), old, wanted).contains(ManualChanges.REPLICAS)
-                || trial.state().tasksOfService(present.getId()).stream()
-                        .noneMatch(task -> EffectiveTaskState.holds(trial.state(), task))) {
+    private boolean isScheduledRun(StackStep.Builder step, ServiceSpec oldSpec) throws RejectedException {
+        ServiceSpec desired = step.getNext().getSpec();
+        if (!desired.getReplicated().hasReplicas() || desired.getReplicated().getReplicas() > 0
+                || oldSpec.getTask().getRestart().getCondition() != RestartPolicy.Condition.NONE
+                || !ManualChanges.overwritten(step.getDeployed(), oldSpec, desired).contains(ManualChanges.REPLICAS)
+                || dryRun.state().tasksOfService(service.getId()).stream()
+                        .noneMatch(task -> EffectiveTaskState.holdsSlot(dryRun.state(), task))) {
             return false;
         }
         ServiceVersion.Builder unscaled = step.getNext().toBuilder();
-        keepReplicas(unscaled, old);
-        return new StepApplier(trial.branch(), ids).update(present, unscaled.build()).answer()
+        keepReplicas(unscaled, oldSpec);
+        return new StepApplier(dryRun.branch(), ids).update(service, unscaled.build()).response()
                 .getEffect() == Effect.UNCHANGED;
     }
 
@@ -108,7 +108,7 @@ record ServiceUpdateDryRun(TransactionBuilder trial, IdSource ids, Service prese
      * Describes an overwritten setting. Omits the values of environment variables, because they often hold passwords
      * and a deployment's output ends up in CI logs.
      */
-    private static String described(String path, List<String> differences) {
+    private static String describe(String path, List<String> differences) {
         if (ManualChanges.isContent(path)) {
             return "the content of " + path;
         }

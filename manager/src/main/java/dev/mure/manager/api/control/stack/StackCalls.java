@@ -27,7 +27,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /** Handles the Control API calls for stacks. */
-public final class StackCalls implements ControlMethods.Subject {
+public final class StackCalls implements ControlMethods.MethodGroup {
 
     private final Decisions decisions;
     private final IdSource ids;
@@ -52,13 +52,13 @@ public final class StackCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getDeployStackMethod(),
-                request -> new DeployStack(request, lookUp(request), ids, Caller.current().words()));
-        methods.answer(ControlGrpc.getPlanStackMethod(), request -> plan(request.getDeployment()));
+                request -> new DeployStack(request, resolveImages(request), ids, Caller.current().describe()));
+        methods.unary(ControlGrpc.getPlanStackMethod(), request -> plan(request.getDeployment()));
         methods.write(ControlGrpc.getRollBackStackMethod(),
-                request -> new RollBackStack(request.getStack(), ids, Caller.current().words()));
+                request -> new RollBackStack(request.getStack(), ids, Caller.current().describe()));
         methods.write(ControlGrpc.getRemoveStackMethod(), request -> new RemoveStack(request.getStack(), ids));
         methods.read(ControlGrpc.getExportStackMethod(),
-                (request, state) -> new ExportedStack(state, request.getStack()).answer());
+                (request, state) -> new ExportedStack(state, request.getStack()).export());
         methods.list(ControlGrpc.getListStacksMethod(), (request, state) -> list(state, request));
     }
 
@@ -66,19 +66,19 @@ public final class StackCalls implements ControlMethods.Subject {
      * Validates the structure first, so that an invalid stack name is reported as such and not as an error of each
      * service.
      */
-    private Map<String, ResolvedImage> lookUp(DeployStackRequest request) throws RejectedException, InterruptedException {
+    private Map<String, ResolvedImage> resolveImages(DeployStackRequest request) throws RejectedException, InterruptedException {
         DeployStack.checkStructure(request.getStack());
-        return images.of(request);
+        return images.resolve(request);
     }
 
     /** Plans outside the leader thread, which only supplies the state. */
     private PlanStackResponse plan(DeployStackRequest request)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Map<String, ResolvedImage> found = lookUp(request);
+        Map<String, ResolvedImage> resolved = resolveImages(request);
         ClusterState state =
                 decisions.commit((pending, _) -> DecisionResult.unchanged(pending), LeaderForwarding.timeLeft());
         DeployStackResponse planned =
-                new DeployStack(request, found, ids, "").decide(state, stateClock.getAsLong()).answer();
+                new DeployStack(request, resolved, ids, "").decide(state, stateClock.getAsLong()).response();
         return PlanStackResponse.newBuilder()
                 .addAllChanges(planned.getChangesList())
                 .addAllWarnings(planned.getWarningsList())
@@ -89,10 +89,10 @@ public final class StackCalls implements ControlMethods.Subject {
     private ResultPage<StackView> list(ClusterState state, ListStacksRequest request) throws RejectedException {
         StackViews stacks = new StackViews(state, stateClock.getAsLong());
         for (String name : request.getNamesList()) {
-            stacks.require(name);
+            stacks.requireExists(name);
         }
         Stream<String> names = request.getNamesCount() == 0 ? stacks.names() : request.getNamesList().stream();
         return ResultPage.of(names.distinct().sorted(), name -> PageCursor.of(name, ""), stacks::view,
-                new ResultPage.Wanted(request.getPageSize(), request.getPageToken()));
+                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 }

@@ -24,13 +24,13 @@ public final class StackController extends LeaderTask {
 
     private static final Logger log = LoggerFactory.getLogger(StackController.class);
 
-    private static final Duration COMMIT = Duration.ofSeconds(5);
+    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(5);
 
     private final Decisions decisions;
     private final Supplier<ClusterState> state;
     private final LongSupplier stateClock;
     private final IdSource ids;
-    private final Rest rest;
+    private final IdleWait idleWait;
 
     /**
      * Creates the controller; {@link #start} starts it.
@@ -41,34 +41,34 @@ public final class StackController extends LeaderTask {
      * @param period the poll interval
      */
     public StackController(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
-            IdSource ids, Duration period, Rest rest) {
+            IdSource ids, Duration period, IdleWait idleWait) {
         super("stacks-" + term, period);
         this.decisions = decisions;
         this.state = state;
         this.stateClock = stateClock;
         this.ids = ids;
-        this.rest = rest;
+        this.idleWait = idleWait;
     }
 
     @Override
-    protected void look() throws InterruptedException {
-        ClusterState now = state.get();
+    protected void poll() throws InterruptedException {
+        ClusterState snapshot = state.get();
         boolean busy = false;
-        for (NamedObject stack : now.objects(KindCase.STACK)) {
-            busy |= stack.getStack().getRemoved() || StackStates.underWay(stack.getStack().getRollout());
+        for (NamedObject stack : snapshot.objects(KindCase.STACK)) {
+            busy |= stack.getStack().getRemoved() || StackStates.isInProgress(stack.getStack().getRollout());
             // Decide locally first: most polls find nothing to do, and should not occupy the leader thread.
-            if (new ReconcileStack(stack.getId(), ids).decide(now, stateClock.getAsLong()).answer()) {
-                goOn(stack);
+            if (new ReconcileStack(stack.getId(), ids).decide(snapshot, stateClock.getAsLong()).response()) {
+                commitReconcile(stack);
             }
         }
         if (!busy) {
-            rest.awaitAfter(now);
+            idleWait.awaitNewerThan(snapshot);
         }
     }
 
-    private void goOn(NamedObject stack) throws InterruptedException {
+    private void commitReconcile(NamedObject stack) throws InterruptedException {
         try {
-            boolean _ = decisions.commit(new ReconcileStack(stack.getId(), ids), COMMIT);
+            boolean _ = decisions.commit(new ReconcileStack(stack.getId(), ids), COMMIT_TIMEOUT);
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.debug("Could not go on with stack {}, trying again: {}", stack.getName(), e.getMessage());
         }

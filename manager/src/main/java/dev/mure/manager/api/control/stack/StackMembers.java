@@ -21,7 +21,7 @@ final class StackMembers {
 
     static RejectedException notFound(String name) {
         return new RejectedException(RejectedException.Kind.NOT_FOUND,
-                "stack " + ObjectLookup.plain(name) + " not found: 'mure stack ls' shows those that there are");
+                "stack " + ObjectLookup.formatReference(name) + " not found: 'mure stack ls' shows those that there are");
     }
 
     /**
@@ -29,19 +29,19 @@ final class StackMembers {
      *
      * @throws RejectedException if the stored name differs in case: labels are case-sensitive, names are not
      */
-    static Optional<NamedObject> known(ClusterState state, String name) throws RejectedException {
-        Optional<NamedObject> known = state.objectNamed(KindCase.STACK, name);
-        String spelling = known.map(NamedObject::getName).orElse(name);
+    static Optional<NamedObject> findRecord(ClusterState state, String name) throws RejectedException {
+        Optional<NamedObject> stored = state.objectNamed(KindCase.STACK, name);
+        String spelling = stored.map(NamedObject::getName).orElse(name);
         RequestChecks.require(spelling.equals(name),
-                "stack " + ObjectLookup.plain(name) + ": there is one called " + spelling + ": spell it so");
-        return known;
+                "stack " + ObjectLookup.formatReference(name) + ": there is one called " + spelling + ": spell it so");
+        return stored;
     }
 
     /** Returns the stack's services, ordered by name. */
     static List<Service> services(ClusterState state, String name) {
         return state.services()
                 .stream()
-                .filter(service -> !service.getRemoved() && StackLabel.names(service.getLabelsList(), name))
+                .filter(service -> !service.getRemoved() && StackLabel.belongsTo(service.getLabelsList(), name))
                 .sorted(Comparator.comparing(Service::getName))
                 .toList();
     }
@@ -50,12 +50,12 @@ final class StackMembers {
     static List<NamedObject> objects(ClusterState state, String name) {
         return Stream.of(KindCase.SECRET, KindCase.CONFIG, KindCase.NETWORK)
                 .flatMap(kind -> state.objects(kind).stream().sorted(Comparator.comparing(NamedObject::getName)))
-                .filter(object -> !object.getSuperseded() && StackLabel.names(object.getLabelsList(), name))
+                .filter(object -> !object.getSuperseded() && StackLabel.belongsTo(object.getLabelsList(), name))
                 .toList();
     }
 
     /** Describes the stack that owns an object, for error messages. */
-    static String owner(List<Label> labels) {
-        return StackLabel.in(labels).map(stack -> "stack " + ObjectLookup.plain(stack)).orElse("no stack");
+    static String describeOwner(List<Label> labels) {
+        return StackLabel.stackOf(labels).map(stack -> "stack " + ObjectLookup.formatReference(stack)).orElse("no stack");
     }
 }

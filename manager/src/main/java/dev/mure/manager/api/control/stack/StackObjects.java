@@ -34,89 +34,89 @@ import java.util.Optional;
  * @param rollout receives the ids that a rollback has to revert
  * @param response receives the effect on each object
  */
-record StackObjects(TransactionBuilder series, IdSource ids, StackRollout.Builder rollout, DeployStackResponse.Builder answer) {
+record StackObjects(TransactionBuilder transaction, IdSource ids, StackRollout.Builder rollout, DeployStackResponse.Builder response) {
 
-    void make(StackSpec stack) throws RejectedException {
+    void apply(StackSpec stack) throws RejectedException {
         for (StackNetwork network : stack.getNetworksList()) {
-            note(KindCase.NETWORK, network.getName(), make(stack.getName(), network));
+            recordChange(KindCase.NETWORK, network.getName(), apply(stack.getName(), network));
         }
         for (StackFile secret : stack.getSecretsList()) {
-            note(KindCase.SECRET, secret.getName(), make(stack.getName(), KindCase.SECRET, secret));
+            recordChange(KindCase.SECRET, secret.getName(), apply(stack.getName(), KindCase.SECRET, secret));
         }
         for (StackFile config : stack.getConfigsList()) {
-            note(KindCase.CONFIG, config.getName(), make(stack.getName(), KindCase.CONFIG, config));
+            recordChange(KindCase.CONFIG, config.getName(), apply(stack.getName(), KindCase.CONFIG, config));
         }
     }
 
-    private Effect make(String stack, StackNetwork network) throws RejectedException {
-        Optional<NamedObject> known = series.state().objectNamed(KindCase.NETWORK, network.getName());
-        if (known.isPresent()) {
-            if (differs(known.get().getNetwork(), network.getNetwork())) {
-                answer.addWarnings("network " + known.get().getName()
+    private Effect apply(String stack, StackNetwork network) throws RejectedException {
+        Optional<NamedObject> existing = transaction.state().objectNamed(KindCase.NETWORK, network.getName());
+        if (existing.isPresent()) {
+            if (differs(existing.get().getNetwork(), network.getNetwork())) {
+                response.addWarnings("network " + existing.get().getName()
                         + " has other settings than the file says, and keeps them: give it another name to get a new one");
             }
             return Effect.UNCHANGED;
         }
-        CreateNetworkResponse created = series.add(new CreateNetwork(ids.next(), CreateNetworkRequest.newBuilder()
+        CreateNetworkResponse created = transaction.add(new CreateNetwork(ids.next(), CreateNetworkRequest.newBuilder()
                 .setName(network.getName())
-                .addAllLabels(StackLabel.with(network.getLabelsList(), stack))
+                .addAllLabels(StackLabel.withStack(network.getLabelsList(), stack))
                 .setNetwork(network.getNetwork())
-                .build())).answer();
-        answer.addAllWarnings(created.getWarningsList());
+                .build())).response();
+        response.addAllWarnings(created.getWarningsList());
         rollout.addNewObjectIds(created.getId());
         return Effect.CREATED;
     }
 
-    private static boolean differs(Network present, Network wanted) {
-        return present.getInternal() != wanted.getInternal() || present.getAttachable() != wanted.getAttachable()
-                || !present.getOptionsList().containsAll(wanted.getOptionsList())
-                || (!wanted.getSubnet().isEmpty() && !wanted.getSubnet().equals(present.getSubnet()));
+    private static boolean differs(Network current, Network desired) {
+        return current.getInternal() != desired.getInternal() || current.getAttachable() != desired.getAttachable()
+                || !current.getOptionsList().containsAll(desired.getOptionsList())
+                || (!desired.getSubnet().isEmpty() && !desired.getSubnet().equals(current.getSubnet()));
     }
 
     /**
      * Creates or updates a secret or config. An object that the stack does not own may be used as it is, but not
      * changed.
      */
-    private Effect make(String stack, KindCase kind, StackFile file) throws RejectedException {
-        Optional<List<Label>> foreign = series.state().objectNamed(kind, file.getName())
+    private Effect apply(String stack, KindCase kind, StackFile file) throws RejectedException {
+        Optional<List<Label>> foreignLabels = transaction.state().objectNamed(kind, file.getName())
                 .map(NamedObject::getLabelsList)
-                .filter(labels -> !StackLabel.names(labels, stack));
-        DecisionResult<PutFile.Outcome> put = series.add(new PutFile(ids.next(), fileKind(kind), file.toBuilder()
+                .filter(labels -> !StackLabel.belongsTo(labels, stack));
+        DecisionResult<PutFile.Outcome> put = transaction.add(new PutFile(ids.next(), fileKind(kind), file.toBuilder()
                 .clearLabels()
-                .addAllLabels(foreign.orElseGet(() -> StackLabel.with(file.getLabelsList(), stack)))
+                .addAllLabels(foreignLabels.orElseGet(() -> StackLabel.withStack(file.getLabelsList(), stack)))
                 .build()));
-        if (foreign.isPresent() && put.answer().replaced().isPresent()) {
-            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, word(kind) + " " + file.getName()
-                    + " exists with other content and belongs to " + StackMembers.owner(foreign.get())
+        if (foreignLabels.isPresent() && put.response().replaced().isPresent()) {
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, kindName(kind) + " " + file.getName()
+                    + " exists with other content and belongs to " + StackMembers.describeOwner(foreignLabels.get())
                     + ": use another name, or 'external: true'");
         }
-        put.answer().replaced().ifPresent(rollout::addReplacedFileIds);
-        if (put.answer().created()) {
-            rollout.addNewObjectIds(put.answer().id());
+        put.response().replaced().ifPresent(rollout::addReplacedFileIds);
+        if (put.response().created()) {
+            rollout.addNewObjectIds(put.response().id());
             return Effect.CREATED;
         }
         return put.mutations().isEmpty() ? Effect.UNCHANGED : Effect.CHANGED;
     }
 
-    private void note(KindCase kind, String name, Effect effect) {
-        answer.addChangesBuilder().setKind(word(kind)).setName(name).setEffect(effect);
+    private void recordChange(KindCase kind, String name, Effect effect) {
+        response.addChangesBuilder().setKind(kindName(kind)).setName(name).setEffect(effect);
     }
 
     /** Returns true if the object was removed. */
-    static boolean removeIfUnused(TransactionBuilder series, NamedObject object) {
+    static boolean removeIfUnused(TransactionBuilder transaction, NamedObject object) {
         Decision<?> removal = object.hasNetwork()
                 ? new RemoveNetwork(object.getId())
                 : new RemoveFile(RemoveFileRequest.newBuilder().setKind(fileKind(object.getKindCase()))
                         .setFile(object.getName()).build());
         try {
-            series.add(removal);
+            transaction.add(removal);
             return true;
         } catch (RejectedException inUse) {
             return false;
         }
     }
 
-    static String word(KindCase kind) {
+    static String kindName(KindCase kind) {
         return kind.name().toLowerCase(Locale.ROOT);
     }
 

@@ -54,12 +54,12 @@ import java.util.stream.Collectors;
  */
 final class StackPlanBuilder {
 
-    private final TransactionBuilder series;
-    private final TransactionBuilder trial;
+    private final TransactionBuilder transaction;
+    private final TransactionBuilder dryRun;
     private final IdSource ids;
     private final Map<String, ResolvedImage> images;
-    private final FileConsumers files;
-    private final DeployStackResponse.Builder answer;
+    private final FileConsumers consumers;
+    private final DeployStackResponse.Builder response;
     private final Set<String> warnings = new LinkedHashSet<>();
 
     /**
@@ -68,14 +68,14 @@ final class StackPlanBuilder {
      * @param images the resolved images, by service name
      * @param response receives the planned change of each service
      */
-    StackPlanBuilder(TransactionBuilder series, IdSource ids, Map<String, ResolvedImage> images, FileConsumers files,
-            DeployStackResponse.Builder answer) {
-        this.series = series;
-        this.trial = series.branch();
+    StackPlanBuilder(TransactionBuilder transaction, IdSource ids, Map<String, ResolvedImage> images, FileConsumers consumers,
+            DeployStackResponse.Builder response) {
+        this.transaction = transaction;
+        this.dryRun = transaction.branch();
         this.ids = ids;
         this.images = images;
-        this.files = files;
-        this.answer = answer;
+        this.consumers = consumers;
+        this.response = response;
     }
 
     /**
@@ -85,128 +85,128 @@ final class StackPlanBuilder {
      * @param unfinished the rollout that this one replaces; the services that it has touched still have to become
      *     healthy or be rolled back
      */
-    List<StackStep> of(DeployStackRequest request, Map<String, DeployedSettings> deployed, StackRollout unfinished)
+    List<StackStep> build(DeployStackRequest request, Map<String, DeployedSettings> deployed, StackRollout unfinished)
             throws RejectedException {
         Set<String> inactive = Set.copyOf(request.getInactiveServicesList());
         String stack = request.getStack().getName();
-        requireRoom(request.getStack(), unfinished);
+        requireWithinSizeLimit(request.getStack(), unfinished);
         Map<String, StackStep.Builder> steps = new LinkedHashMap<>();
         Function<String, StackStep.Builder> step =
                 name -> steps.computeIfAbsent(name, StackStep.newBuilder()::setServiceName);
         for (StackService service : request.getStack().getServicesList()) {
             step.apply(service.getSpec().getName())
-                    .setNext(wanted(stack, service))
+                    .setNext(desiredVersion(stack, service))
                     .addAllDependsOn(new TreeSet<>(service.getDependsOnList()));
         }
-        for (Service service : StackMembers.services(series.state(), stack)) {
+        for (Service service : StackMembers.services(transaction.state(), stack)) {
             if (!steps.containsKey(service.getName())) {
                 step.apply(service.getName()).setGoes(!inactive.contains(service.getName())
                         && (request.getPrune() || isFailedJob(service, deployed)));
             }
         }
-        steps.forEach((name, one) -> Optional.ofNullable(deployed.get(name)).ifPresent(one::setDeployed));
-        Set<String> named = steps.values().stream().filter(StackStep.Builder::hasNext)
+        steps.forEach((name, candidate) -> Optional.ofNullable(deployed.get(name)).ifPresent(candidate::setDeployed));
+        Set<String> definedServices = steps.values().stream().filter(StackStep.Builder::hasNext)
                 .map(StackStep.Builder::getServiceName).collect(Collectors.toSet());
         unfinished.getStepsList().stream().filter(StackStep::getTouched)
-                .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName()), named));
-        List<StackStep> own = steps.values().stream().map(StackStep.Builder::build)
-                .filter(one -> series.state().serviceByName(one.getServiceName())
-                        .map(service -> StackLabel.names(service.getLabelsList(), stack)).orElse(true))
+                .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName()), definedServices));
+        List<StackStep> ownSteps = steps.values().stream().map(StackStep.Builder::build)
+                .filter(candidate -> transaction.state().serviceByName(candidate.getServiceName())
+                        .map(service -> StackLabel.belongsTo(service.getLabelsList(), stack)).orElse(true))
                 .toList();
-        checkOmitted(OmittedServices.conflicts(series.state(), own, inactive));
-        for (Service user : files.outdated()) {
-            StackStep.Builder known = steps.get(user.getName());
-            if (known != null && (known.hasNext() || known.getGoes())) {
+        checkOmitted(OmittedServices.conflicts(transaction.state(), ownSteps, inactive));
+        for (Service consumer : consumers.outdatedServices()) {
+            StackStep.Builder existing = steps.get(consumer.getName());
+            if (existing != null && (existing.hasNext() || existing.getGoes())) {
                 continue;
             }
-            if (user.hasJob()) {
-                updateJob(user);
+            if (consumer.hasJob()) {
+                updateJob(consumer);
             } else {
-                step.apply(user.getName()).setFilesOnly(true);
+                step.apply(consumer.getName()).setFilesOnly(true);
             }
         }
 
-        List<StackStep> tried = new ArrayList<>();
-        for (StackStep untried : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
+        List<StackStep> planned = new ArrayList<>();
+        for (StackStep draft : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
             try {
-                tried.add(untried.getFilesOnly() ? triedFiles(untried) : tried(stack, untried, inactive));
-            } catch (RejectedException refusal) {
-                throw refusal.about("service " + ObjectLookup.plain(untried.getServiceName()));
+                planned.add(draft.getFilesOnly() ? planFilesOnlyStep(draft) : planStep(stack, draft, inactive));
+            } catch (RejectedException rejection) {
+                throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
             }
         }
-        answer.addAllWarnings(warnings);
-        return tried;
+        response.addAllWarnings(warnings);
+        return planned;
     }
 
     /** A rollback keeps a failed job for its log, but only until the next deployment. */
     private boolean isFailedJob(Service service, Map<String, DeployedSettings> deployed) {
-        return JobRuns.isAbandoned(series.state(), service,
+        return JobRuns.isAbandoned(transaction.state(), service,
                 deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))
-                && !JobRuns.isRunning(series.state(), service);
+                && !JobRuns.isRunning(transaction.state(), service);
     }
 
     private void checkOmitted(List<OmittedServices.Conflict> conflicts) throws RejectedException {
         for (OmittedServices.Conflict conflict : conflicts) {
-            String line = "service " + ObjectLookup.plain(conflict.service()) + ": " + conflict.message();
-            RequestChecks.require(!conflict.refused(), line);
+            String line = "service " + ObjectLookup.formatReference(conflict.service()) + ": " + conflict.message();
+            RequestChecks.require(!conflict.fatal(), line);
             warnings.add(line);
         }
     }
 
     /** Updates a job that is not in the stack's files. It needs no step, because nothing is started. */
     private void updateJob(Service job) throws RejectedException {
-        if (files.updateJob(series, job)) {
-            answer.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
-                    .setReason(uses(job) + "; the job is not run again");
+        if (consumers.updateJob(transaction, job)) {
+            response.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
+                    .setReason(usageReason(job) + "; the job is not run again");
             return;
         }
-        files.outdatedFiles(job).forEach(file -> warnings.add("job " + job.getName() + " keeps the old content of "
-                + file + ", since a manager is older or away: 'mure " + FileReference.word(file.kind()) + " update "
+        consumers.outdatedFiles(job).forEach(file -> warnings.add("job " + job.getName() + " keeps the old content of "
+                + file + ", since a manager is older or away: 'mure " + FileReference.kindName(file.kind()) + " update "
                 + file.name() + " FILE' runs it with the new content"));
     }
 
-    private String uses(Service user) {
+    private String usageReason(Service consumer) {
         return "it uses "
-                + files.outdatedFiles(user).stream().map(FileReference::toString).collect(Collectors.joining(", "));
+                + consumers.outdatedFiles(consumer).stream().map(FileReference::toString).collect(Collectors.joining(", "));
     }
 
-    private StackStep triedFiles(StackStep untried) throws RejectedException {
-        ClusterState before = trial.state();
-        Optional<Service> user = before.serviceByName(untried.getServiceName())
-                .filter(service -> !files.outdatedFiles(service).isEmpty());
-        if (user.isEmpty()) {
-            return untried;
+    private StackStep planFilesOnlyStep(StackStep draft) throws RejectedException {
+        ClusterState before = dryRun.state();
+        Optional<Service> consumer = before.serviceByName(draft.getServiceName())
+                .filter(service -> !consumers.outdatedFiles(service).isEmpty());
+        if (consumer.isEmpty()) {
+            return draft;
         }
-        new StepApplier(trial, ids).updateFiles(untried.toBuilder(), files, false);
-        answer.addChangesBuilder().setKind("service").setName(untried.getServiceName()).setEffect(Effect.CHANGED)
-                .setReason(uses(user.get()))
-                .addAllDifferences(UpdateDifferences.of(before, user.get(),
-                        files.updated(new ServiceViews(before).spec(user.get())), List.of()));
-        return untried.toBuilder().setProgress(Progress.WAITING).build();
+        new StepApplier(dryRun, ids).updateFiles(draft.toBuilder(), consumers, false);
+        response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
+                .setReason(usageReason(consumer.get()))
+                .addAllDifferences(UpdateDifferences.asLines(before, consumer.get(),
+                        consumers.withCurrentVersions(new ServiceViews(before).spec(consumer.get())), List.of()));
+        return draft.toBuilder().setProgress(Progress.WAITING).build();
     }
 
-    private void requireRoom(StackSpec stack, StackRollout unfinished) throws RejectedException {
-        long wanted = stack.getServicesList().stream().mapToLong(StackService::getSerializedSize).sum();
+    private void requireWithinSizeLimit(StackSpec stack, StackRollout unfinished) throws RejectedException {
+        long requested = stack.getServicesList().stream().mapToLong(StackService::getSerializedSize).sum();
         long earlier = unfinished.getStepsList().stream().mapToLong(step -> step.getBefore().getSerializedSize()).sum();
-        long present = StackMembers.services(series.state(), stack.getName()).stream()
-                .map(new ServiceViews(series.state())::spec).mapToLong(ServiceSpec::getSerializedSize).sum();
+        long current = StackMembers.services(transaction.state(), stack.getName()).stream()
+                .map(new ServiceViews(transaction.state())::spec).mapToLong(ServiceSpec::getSerializedSize).sum();
         // Discount stored specs, which have their defaults filled in: a stack that was accepted once must be accepted
         // again.
-        long bytes = Math.max(wanted, Math.max(earlier, present) * 2 / 3);
+        long bytes = Math.max(requested, Math.max(earlier, current) * 2 / 3);
         RequestChecks.requireValid(() -> StackValidation.checkSize(stack.getName(), bytes));
     }
 
-    private ServiceVersion wanted(String stack, StackService service) {
+    private ServiceVersion desiredVersion(String stack, StackService service) {
         ServiceSpec spec = service.getSpec().toBuilder()
                 .clearLabels()
-                .addAllLabels(StackLabel.with(service.getSpec().getLabelsList(), stack))
+                .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack))
                 .build();
         // A temporary problem on the nodes must not detach a service from its network.
-        boolean attached = series.state().serviceByName(spec.getName())
-                .filter(known -> !TaskNetworks.of(series.state(), known).isEmpty()).isPresent();
-        DefaultNetwork missing = DefaultNetwork.of(spec).ifMissingOn(attached ? List.of() : series.state().nodes());
-        warnings.addAll(missing.warning());
-        ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(missing.without(spec));
+        boolean attached = transaction.state().serviceByName(spec.getName())
+                .filter(existing -> !TaskNetworks.of(transaction.state(), existing).isEmpty()).isPresent();
+        DefaultNetwork unsupported = DefaultNetwork.of(spec).ifUnsupportedOn(attached ? List.of() : transaction.state().nodes());
+        warnings.addAll(unsupported.warning());
+        ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(unsupported.removeFrom(spec));
         if (service.hasRegistryLogin()) {
             version.setRegistryLogin(service.getRegistryLogin());
         }
@@ -218,60 +218,60 @@ final class StackPlanBuilder {
      *
      * @param definedServices the services in the stack's files
      */
-    private void carryOver(StackStep earlier, StackStep.Builder step, Set<String> named) {
+    private void carryOver(StackStep earlier, StackStep.Builder step, Set<String> definedServices) {
         boolean filesOnly = StackRollbackPlan.changedOnlyFiles(earlier);
         if (filesOnly && (step.hasNext() || step.getGoes())) {
             // The new step records the whole spec; a rollback then corrects the versions of its secrets.
             return;
         }
-        step.setTouched(true).setFilesOnly(filesOnly).setClockMillis(series.nowMillis());
+        step.setTouched(true).setFilesOnly(filesOnly).setClockMillis(transaction.nowMillis());
         if (earlier.hasBefore()) {
             step.setBefore(earlier.getBefore());
         }
-        Optional<Service> service = series.state().serviceByName(step.getServiceName());
+        Optional<Service> service = transaction.state().serviceByName(step.getServiceName());
         if (service.isPresent() && (step.hasNext() || step.getFilesOnly())) {
             step.setProgress(Progress.UNDER_WAY).setRevision(service.get().getRevision());
         }
         if (step.hasNext() && !earlier.hasBefore()) {
-            earlier.getTakesOverFromList().stream().filter(giver -> !named.contains(giver))
+            earlier.getTakesOverFromList().stream().filter(predecessor -> !definedServices.contains(predecessor))
                     .forEach(step::addTakesOverFrom);
         }
     }
 
     private List<StackStep> ordered(List<StackStep> steps) throws RejectedException {
-        StackOrder order = StackOrder.of(ResourceHandovers.noted(series.state(), steps));
-        RequestChecks.require(order.circle().isEmpty(), "ports: these services would wait for each other, since one"
-                + " gets a port that another has now: " + String.join(", ", order.circle())
+        StackOrder order = StackOrder.of(ResourceHandovers.annotate(transaction.state(), steps));
+        RequestChecks.require(order.cycle().isEmpty(), "ports: these services would wait for each other, since one"
+                + " gets a port that another has now: " + String.join(", ", order.cycle())
                 + ": deploy once without that port");
         return order.steps();
     }
 
-    private StackStep tried(String stack, StackStep untried, Set<String> inactive) throws RejectedException {
-        StackStep.Builder step = untried.toBuilder();
-        Optional<Service> present = trial.state().serviceByName(step.getServiceName());
-        if (!step.hasNext() && present.isEmpty()) {
-            return untried;
+    private StackStep planStep(String stack, StackStep draft, Set<String> inactive) throws RejectedException {
+        StackStep.Builder step = draft.toBuilder();
+        Optional<Service> current = dryRun.state().serviceByName(step.getServiceName());
+        if (!step.hasNext() && current.isEmpty()) {
+            return draft;
         }
-        StackChange.Builder change = answer.addChangesBuilder().setKind("service").setName(step.getServiceName());
+        StackChange.Builder change = response.addChangesBuilder().setKind("service").setName(step.getServiceName());
         if (step.getGoes()) {
-            trial.add(new RemoveService(present.orElseThrow().getId()));
+            dryRun.add(new RemoveService(current.orElseThrow().getId()));
             change.setEffect(Effect.REMOVED);
         } else if (!step.hasNext()) {
             change.setEffect(Effect.LEFT)
                     .setReason(inactive.contains(step.getServiceName()) ? "its profile is not active" : "");
-            return untried;
-        } else if (present.isEmpty()) {
-            lookedUp(step);
-            warn(step, new StepApplier(trial, ids).create(step.getNext()).getWarningsList());
+            return draft;
+        } else if (current.isEmpty()) {
+            applyResolvedImage(step);
+            warn(step, new StepApplier(dryRun, ids).create(step.getNext()).getWarningsList());
             if (step.hasDeployed()) {
                 warn(step, List.of("was removed by hand, and the deployment creates it again"));
             }
             step.getNextBuilder().setDeployed(ManualChanges.record(
-                    new ServiceViews(trial.state())
-                            .spec(trial.state().serviceByName(step.getServiceName()).orElseThrow()),
+                    new ServiceViews(dryRun.state())
+                            .spec(dryRun.state().serviceByName(step.getServiceName()).orElseThrow()),
                     step.getNext().getSpec().getReplicated().hasReplicas()));
             change.setEffect(Effect.CREATED);
-        } else if (updates(stack, step, present.get(), change)) {
+        } else if (planUpdate(stack, step, current.get(), change)) {
             change.setEffect(Effect.CHANGED);
         } else {
             return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
@@ -279,28 +279,28 @@ final class StackPlanBuilder {
         return step.setProgress(Progress.WAITING).build();
     }
 
-    private boolean updates(String stack, StackStep.Builder step, Service present, StackChange.Builder change)
+    private boolean planUpdate(String stack, StackStep.Builder step, Service current, StackChange.Builder change)
             throws RejectedException {
-        if (!StackLabel.names(present.getLabelsList(), stack)) {
+        if (!StackLabel.belongsTo(current.getLabelsList(), stack)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "exists and belongs to "
-                    + StackMembers.owner(present.getLabelsList()) + ": use another name, or remove it");
+                    + StackMembers.describeOwner(current.getLabelsList()) + ": use another name, or remove it");
         }
-        ClusterState before = trial.state();
+        ClusterState before = dryRun.state();
         TaskSpec task = step.getNext().getSpec().getTask();
-        if (!lookedUp(step)) {
-            before.currentRevision(present)
-                    .filter(now -> ImageName.same(now.getTask().getContainer().getImage(),
+        if (!applyResolvedImage(step)) {
+            before.currentRevision(current)
+                    .filter(revision -> ImageName.isSameImage(revision.getTask().getContainer().getImage(),
                             task.getContainer().getImage()))
-                    .ifPresent(now -> keepImage(now, step.getNextBuilder()));
+                    .ifPresent(revision -> keepImage(revision, step.getNextBuilder()));
         }
-        boolean changes = new ServiceUpdateDryRun(trial, ids, present, lines -> warn(step, lines)).run(step, change);
+        boolean hasChanges = new ServiceUpdateDryRun(dryRun, ids, current, lines -> warn(step, lines)).run(step, change);
 
         // New registry credentials do not change the service, and are not rolled back.
         RequestLogin login = StepApplier.login(step.getNext());
-        login.requireFor(task);
-        series.add(login.kept(present.getId()));
+        login.validateFor(task);
+        transaction.add(login.storeMutations(current.getId()));
         step.getNextBuilder().clearRegistryLogin();
-        return changes;
+        return hasChanges;
     }
 
     private static void keepImage(Revision current, ServiceVersion.Builder next) {
@@ -311,7 +311,7 @@ final class StackPlanBuilder {
     }
 
     /** Copies the resolved digest and details into the step; returns false if the image was not resolved. */
-    private boolean lookedUp(StackStep.Builder step) {
+    private boolean applyResolvedImage(StackStep.Builder step) {
         ResolvedImage image = images.get(step.getServiceName());
         if (image == null) {
             return false;

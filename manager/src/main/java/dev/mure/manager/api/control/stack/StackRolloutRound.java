@@ -32,37 +32,37 @@ import org.slf4j.LoggerFactory;
  * that were waiting for them, and starts a rollback on failure. A step that is done stays done, like a completed
  * update.
  */
-record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.Builder rollout) {
+record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRollout.Builder rollout) {
 
     private static final Logger log = LoggerFactory.getLogger(StackRolloutRound.class);
 
     /**
      * Steps beyond this size are left for the next round, so that the log entry has space for the stack object itself.
      */
-    private static final int BYTES_AT_ONCE = 128 << 10;
+    private static final int MAX_BYTES_PER_ROUND = 128 << 10;
 
     void advance() {
-        judge();
-        takeTurns();
-        if (rollout.getStepsList().stream().noneMatch(ReadySteps::isOpen)) {
-            end();
+        evaluateSteps();
+        startReadySteps();
+        if (rollout.getStepsList().stream().noneMatch(ReadySteps::isUnfinished)) {
+            finish();
         }
     }
 
     /**
      * @param reason the message for the user
      */
-    void turnBack(String why) {
+    void startRollback(String reason) {
         Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());
-        withdrawn.addAll(new FileConsumers(series.state(), rollout.getReplacedFileIdsList()).currentIds());
+        withdrawn.addAll(new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList()).currentIds());
         for (String id : rollout.getReplacedFileIdsList().reversed()) {
-            series.state().object(id).filter(NamedObject::getSuperseded)
-                    .ifPresent(file -> series.put(file.toBuilder().setSuperseded(false).build()));
+            transaction.state().object(id).filter(NamedObject::getSuperseded)
+                    .ifPresent(file -> transaction.put(file.toBuilder().setSuperseded(false).build()));
         }
-        List<StackStep> steps = withUsersOf(withdrawn, StackRollbackPlan.of(series.state(), rollout.getStepsList()));
+        List<StackStep> steps = withConsumersOf(withdrawn, StackRollbackPlan.of(transaction.state(), rollout.getStepsList()));
         rollout.clearSteps().addAllSteps(steps)
                 .setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
-                .setMessage(why)
+                .setMessage(reason)
                 .clearEndedAt()
                 .clearEndedClockMillis();
     }
@@ -71,48 +71,48 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
      * Adds and corrects steps so that no service keeps a withdrawn version of a secret or config, including services
      * that were created since the deployment.
      */
-    private List<StackStep> withUsersOf(Set<String> withdrawn, List<StackStep> steps) {
+    private List<StackStep> withConsumersOf(Set<String> withdrawn, List<StackStep> steps) {
         Map<String, StackStep> byName = new LinkedHashMap<>();
-        FileConsumers files = new FileConsumers(series.state(), rollout.getReplacedFileIdsList());
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         for (StackStep step : steps) {
             StackStep.Builder corrected = step.toBuilder();
             ServiceSpec before = step.getBefore().getSpec();
             if (FileReference.in(before.getTask()).map(FileReference::id).anyMatch(withdrawn::contains)) {
-                corrected.getBeforeBuilder().setSpec(files.updated(before));
+                corrected.getBeforeBuilder().setSpec(consumers.withCurrentVersions(before));
             }
             byName.put(step.getServiceName(), corrected.build());
         }
-        for (Service user : files.outdated()) {
-            StackStep step = byName.getOrDefault(user.getName(),
-                    StackStep.newBuilder().setServiceName(user.getName()).build());
-            if (ReadySteps.isOpen(step)
-                    || files.outdatedFiles(user).stream().map(FileReference::id).noneMatch(withdrawn::contains)) {
+        for (Service consumer : consumers.outdatedServices()) {
+            StackStep step = byName.getOrDefault(consumer.getName(),
+                    StackStep.newBuilder().setServiceName(consumer.getName()).build());
+            if (ReadySteps.isUnfinished(step)
+                    || consumers.outdatedFiles(consumer).stream().map(FileReference::id).noneMatch(withdrawn::contains)) {
                 continue;
             }
-            if (!user.hasJob()) {
-                byName.put(user.getName(), step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
+            if (!consumer.hasJob()) {
+                byName.put(consumer.getName(), step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
             } else if (!step.getTouched()) {
-                restoreFiles(files, user);
+                restoreFiles(consumers, consumer);
             }
         }
         return List.copyOf(byName.values());
     }
 
-    private void restoreFiles(FileConsumers files, Service job) {
+    private void restoreFiles(FileConsumers consumers, Service job) {
         try {
-            boolean _ = files.updateJob(series, job);
-        } catch (RejectedException refusal) {
+            boolean _ = consumers.updateJob(transaction, job);
+        } catch (RejectedException rejection) {
             // Nothing runs with the withdrawn content, so this must not block the rollback.
-            log.warn("Cannot restore the secrets and configs of job {}: {}", job.getName(), refusal.getMessage());
+            log.warn("Cannot restore the secrets and configs of job {}: {}", job.getName(), rejection.getMessage());
         }
     }
 
-    private void judge() {
-        Map<String, StepStatus> statuses = StepEvaluator.judge(series.state(), rollout.build(), series.nowMillis());
+    private void evaluateSteps() {
+        Map<String, StepStatus> statuses = StepEvaluator.evaluate(transaction.state(), rollout.build(), transaction.nowMillis());
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             StepStatus status = statuses.get(step.getServiceName());
-            if (status != null && status.kind() == StepStatus.Kind.GOOD) {
-                step.setProgress(Progress.DONE).setClockMillis(series.nowMillis());
+            if (status != null && status.kind() == StepStatus.Kind.HEALTHY) {
+                step.setProgress(Progress.DONE).setClockMillis(transaction.nowMillis());
             } else if (status != null && status.kind() == StepStatus.Kind.FAILED) {
                 fail(step, status);
                 return;
@@ -120,33 +120,33 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
         }
     }
 
-    private void takeTurns() {
-        boolean back = StackStates.rollback(rollout);
+    private void startReadySteps() {
+        boolean rollingBack = StackStates.isRollback(rollout);
         List<StackStep> steps = List.copyOf(rollout.getStepsList());
-        JobWaits jobs = new JobWaits(series.state(), rollout, series.nowMillis());
-        ReadySteps turns = new ReadySteps(series.state(), rollout, jobs);
+        JobWaits jobs = new JobWaits(transaction.state(), rollout, transaction.nowMillis());
+        ReadySteps readySteps = new ReadySteps(transaction.state(), rollout, jobs);
         List<Integer> due = IntStream.range(0, steps.size())
-                .filter(i -> steps.get(i).getProgress() == Progress.WAITING && turns.awaited(steps.get(i)).isEmpty())
+                .filter(i -> steps.get(i).getProgress() == Progress.WAITING && readySteps.awaitedServices(steps.get(i)).isEmpty())
                 .boxed()
                 .toList();
         if (!waitForJobs(jobs,
-                due.stream().flatMap(i -> jobs.holder(steps.get(i)).stream()).collect(Collectors.toSet()))) {
+                due.stream().flatMap(i -> jobs.blockingJob(steps.get(i)).stream()).collect(Collectors.toSet()))) {
             return;
         }
-        FileConsumers files = new FileConsumers(series.state(), rollout.getReplacedFileIdsList());
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         for (int i : due) {
             StackStep.Builder step = rollout.getStepsBuilder(i);
-            if (series.bytes() >= BYTES_AT_ONCE || jobs.holder(steps.get(i)).isPresent()) {
+            if (transaction.bytes() >= MAX_BYTES_PER_ROUND || jobs.blockingJob(steps.get(i)).isPresent()) {
                 continue;
             }
             try {
                 if (step.getFilesOnly()) {
-                    new StepApplier(series, ids).updateFiles(step, files, back);
+                    new StepApplier(transaction, ids).updateFiles(step, consumers, rollingBack);
                 } else {
-                    new StepApplier(series, ids).take(step, back);
+                    new StepApplier(transaction, ids).apply(step, rollingBack);
                 }
-            } catch (RejectedException refusal) {
-                fail(step, new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + refusal.getMessage()));
+            } catch (RejectedException rejection) {
+                fail(step, new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
                 return;
             }
         }
@@ -157,18 +157,18 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
      * deployment. That deadline stays in the step, so that the rollback does not wait a second time.
      */
     private boolean waitForJobs(JobWaits jobs, Set<String> awaited) {
-        boolean back = StackStates.rollback(rollout);
+        boolean rollingBack = StackStates.isRollback(rollout);
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
-            boolean overdue = JobWaits.isOverdue(step, series.nowMillis());
+            boolean overdue = JobWaits.isOverdue(step, transaction.nowMillis());
             if (!awaited.contains(step.getServiceName())) {
-                if (!(back && overdue)) {
+                if (!(rollingBack && overdue)) {
                     step.clearWaitDeadlineClockMillis();
                 }
             } else if (overdue) {
-                fail(step, new StepStatus(StepStatus.Kind.FAILED, JobWarnings.overdue(step.getServiceName())));
+                fail(step, new StepStatus(StepStatus.Kind.FAILED, JobWarnings.overdueMessage(step.getServiceName())));
                 return false;
             } else if (step.getWaitDeadlineClockMillis() == 0) {
-                step.setWaitDeadlineClockMillis(jobs.deadline(step.build(), series.nowMillis()));
+                step.setWaitDeadlineClockMillis(jobs.deadline(step.build(), transaction.nowMillis()));
             }
         }
         return true;
@@ -176,32 +176,32 @@ record StackRolloutRound(TransactionBuilder series, IdSource ids, StackRollout.B
 
     /** Starts the rollback. During a rollback, only this step fails and the others continue. */
     private void fail(StackStep.Builder step, StepStatus status) {
-        if (!StackStates.rollback(rollout)) {
+        if (!StackStates.isRollback(rollout)) {
             rollout.setFailedService(step.getServiceName());
             status.failure().ifPresent(rollout::setFailure);
-            turnBack(status.words());
+            startRollback(status.message());
             return;
         }
-        if (!isAnyStuck()) {
-            rollout.setMessage(rollout.getMessage() + "; on the way back: " + status.words());
+        if (!hasFailedStep()) {
+            rollout.setMessage(rollout.getMessage() + "; on the way back: " + status.message());
         }
         step.setProgress(Progress.FAILED);
     }
 
-    private boolean isAnyStuck() {
+    private boolean hasFailedStep() {
         return rollout.getStepsList().stream().anyMatch(step -> step.getProgress() == Progress.FAILED);
     }
 
-    private void end() {
-        rollout.setEndedClockMillis(series.nowMillis())
-                .setEndedAt(StateTime.wallTime(series.state(), series.nowMillis()));
-        if (!StackStates.rollback(rollout)) {
+    private void finish() {
+        rollout.setEndedClockMillis(transaction.nowMillis())
+                .setEndedAt(StateTime.wallTime(transaction.state(), transaction.nowMillis()));
+        if (!StackStates.isRollback(rollout)) {
             rollout.setState(RolloutState.ROLLOUT_STATE_COMPLETED);
-        } else if (isAnyStuck()) {
+        } else if (hasFailedStep()) {
             rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED);
         } else {
             for (String id : rollout.getNewObjectIdsList()) {
-                series.state().object(id).ifPresent(object -> StackObjects.removeIfUnused(series, object));
+                transaction.state().object(id).ifPresent(object -> StackObjects.removeIfUnused(transaction, object));
             }
             rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         }

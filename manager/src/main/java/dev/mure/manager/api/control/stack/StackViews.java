@@ -42,7 +42,7 @@ final class StackViews {
         this.state = state;
         this.nowMillis = nowMillis;
         for (Service service : state.services()) {
-            StackLabel.in(service.getLabelsList()).filter(_ -> !service.getRemoved())
+            StackLabel.stackOf(service.getLabelsList()).filter(_ -> !service.getRemoved())
                     .ifPresent(stack -> services.computeIfAbsent(stack, _ -> new TreeSet<>()).add(service.getName()));
         }
         state.objects(KindCase.STACK).stream().filter(object -> !object.getStack().getRemoved())
@@ -52,14 +52,14 @@ final class StackViews {
     /** Returns the names of the stacks that have services or are about to. */
     Stream<String> names() {
         return Stream.concat(services.keySet().stream(), stacks.entrySet().stream()
-                .filter(stack -> StackStates.underWay(stack.getValue().getRollout())).map(Map.Entry::getKey));
+                .filter(stack -> StackStates.isInProgress(stack.getValue().getRollout())).map(Map.Entry::getKey));
     }
 
     /**
      * Checks that a stack exists. One whose first deployment was rolled back is not listed, but can be requested by
      * name to see the reason.
      */
-    void require(String name) throws RejectedException {
+    void requireExists(String name) throws RejectedException {
         if (!services.containsKey(name) && !stacks.containsKey(name)) {
             throw StackMembers.notFound(name);
         }
@@ -71,34 +71,34 @@ final class StackViews {
         StackView.Builder view = summary(rollout).setName(name)
                 .setCanRollBack(StackStates.rollbackTarget(stack).isPresent())
                 .addAllWarnings(JobWarnings.of(state, rollout, nowMillis));
-        SortedMap<String, StepStatus> statuses = StepEvaluator.judge(state, rollout, nowMillis);
+        SortedMap<String, StepStatus> statuses = StepEvaluator.evaluate(state, rollout, nowMillis);
         JobWaits jobs = new JobWaits(state, rollout, nowMillis);
-        ReadySteps turns = new ReadySteps(state, rollout, jobs);
-        SortedSet<String> others = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
+        ReadySteps readySteps = new ReadySteps(state, rollout, jobs);
+        SortedSet<String> withoutStep = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
-            if (others.remove(step.getServiceName()) || ReadySteps.isOpen(step)) {
-                List<String> awaited = step.getProgress() == Progress.WAITING ? turns.awaited(step) : List.of();
-                Optional<String> job = jobs.holder(step).filter(_ -> awaited.isEmpty());
-                boolean mayStay = StackStates.rollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
-                view.addServices(counted(step.getServiceName())
+            if (withoutStep.remove(step.getServiceName()) || ReadySteps.isUnfinished(step)) {
+                List<String> awaited = step.getProgress() == Progress.WAITING ? readySteps.awaitedServices(step) : List.of();
+                Optional<String> job = jobs.blockingJob(step).filter(_ -> awaited.isEmpty());
+                boolean mayStay = StackStates.isRollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
+                view.addServices(viewWithCounts(step.getServiceName())
                         .addAllDependsOn(step.getDependsOnList())
                         .setProgress(step.getProgress())
-                        .setGoes(step.getGoes() && ReadySteps.isOpen(step) && !mayStay)
-                        .setMessage(job.map(holder -> waitsForJob(step, holder)).orElseGet(() -> awaited.isEmpty()
-                                ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::words)
+                        .setGoes(step.getGoes() && ReadySteps.isUnfinished(step) && !mayStay)
+                        .setMessage(job.map(holder -> waitMessage(step, holder)).orElseGet(() -> awaited.isEmpty()
+                                ? Optional.ofNullable(statuses.get(step.getServiceName())).map(StepStatus::message)
                                         .orElse("")
                                 : "waits for " + String.join(", ", awaited))));
             }
         }
-        others.forEach(service -> view.addServices(counted(service)));
-        if (!statuses.isEmpty() && statuses.values().stream().allMatch(one -> one.kind() == StepStatus.Kind.PAUSED)) {
+        withoutStep.forEach(service -> view.addServices(viewWithCounts(service)));
+        if (!statuses.isEmpty() && statuses.values().stream().allMatch(status -> status.kind() == StepStatus.Kind.PAUSED)) {
             view.setState(RolloutState.ROLLOUT_STATE_PAUSED)
-                    .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().words());
+                    .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().message());
         }
         return view.build();
     }
 
-    private static String waitsForJob(StackStep step, String job) {
+    private static String waitMessage(StackStep step, String job) {
         return "waits for " + (job.equals(step.getServiceName()) ? "its current run" : "job " + job) + " to finish";
     }
 
@@ -121,13 +121,13 @@ final class StackViews {
         return view;
     }
 
-    private StackServiceView.Builder counted(String name) {
+    private StackServiceView.Builder viewWithCounts(String name) {
         StackServiceView.Builder view = StackServiceView.newBuilder().setName(name);
         state.serviceByName(name).ifPresent(service -> {
-            ServiceView shown = new ServiceViews(state).service(service);
-            view.setGoodTasks(service.hasJob() ? shown.getCompletedTasks() : shown.getRunningTasks())
+            ServiceView serviceView = new ServiceViews(state).service(service);
+            view.setGoodTasks(service.hasJob() ? serviceView.getCompletedTasks() : serviceView.getRunningTasks())
                     .setDesiredTasks(service.hasGlobal()
-                            ? shown.getDesiredTasks() + shown.getCompletedTasks()
+                            ? serviceView.getDesiredTasks() + serviceView.getCompletedTasks()
                             : service.getReplicated().getReplicas());
         });
         return view;

@@ -29,88 +29,88 @@ import java.util.List;
 import java.util.Optional;
 
 /** Applies the step of one service of a stack, with the same decisions as a request for that service alone. */
-record StepApplier(TransactionBuilder series, IdSource ids) {
+record StepApplier(TransactionBuilder transaction, IdSource ids) {
 
     /** Brings the service to the step's target version, and records its previous version in the step. */
-    void take(StackStep.Builder step, boolean back) throws RejectedException {
-        Optional<Service> service = series.state().serviceByName(step.getServiceName());
-        if (back && step.getGoes() && service.filter(Service::hasJob).isPresent()
-                && new JobRollback(series, service.get()).keep(step)) {
-            step.clearGoes().setProgress(Progress.DONE).setClockMillis(series.nowMillis());
+    void apply(StackStep.Builder step, boolean rollingBack) throws RejectedException {
+        Optional<Service> service = transaction.state().serviceByName(step.getServiceName());
+        if (rollingBack && step.getGoes() && service.filter(Service::hasJob).isPresent()
+                && new JobRollback(transaction, service.get()).tryKeep(step)) {
+            step.clearGoes().setProgress(Progress.DONE).setClockMillis(transaction.nowMillis());
             return;
         }
-        Optional<ServiceVersion> present = service.map(found -> version(found, step));
-        ServiceVersion wanted = back ? step.getBefore() : step.getNext();
+        Optional<ServiceVersion> current = service.map(found -> captureVersion(found, step));
+        ServiceVersion target = rollingBack ? step.getBefore() : step.getNext();
         if (step.getGoes()) {
             if (service.isPresent()) {
-                series.add(new RemoveService(service.get().getId()));
+                transaction.add(new RemoveService(service.get().getId()));
             }
         } else if (service.isEmpty()) {
-            create(wanted);
+            create(target);
             if (step.hasBefore()) {
                 // Revisions restart at 1, so an equal number would not prove that nothing was started.
                 step.getBeforeBuilder().clearRevision();
             }
-        } else if (!back) {
+        } else if (!rollingBack) {
             Service found = service.get();
-            boolean rerun = JobRuns.isAbandoned(series.state(), found, step.getDeployed())
-                    && !JobRuns.isRunning(series.state(), found);
-            update(found, scaled(wanted, found), rerun);
+            boolean rerun = JobRuns.isAbandoned(transaction.state(), found, step.getDeployed())
+                    && !JobRuns.isRunning(transaction.state(), found);
+            update(found, withCurrentReplicas(target, found), rerun);
         } else {
-            restore(service.get(), scaled(wanted, service.get()));
+            restore(service.get(), withCurrentReplicas(target, service.get()));
         }
         if (!step.getTouched()) {
-            present.ifPresent(step::setBefore);
-        } else if (step.hasBefore() && !wanted.getKeepsReplicas()) {
+            current.ifPresent(step::setBefore);
+        } else if (step.hasBefore() && !target.getKeepsReplicas()) {
             step.getBeforeBuilder().clearKeepsReplicas();
         }
         step.clearDeployed();
-        if (!step.getGoes() && wanted.hasDeployed()) {
-            step.setDeployed(wanted.getDeployed());
+        if (!step.getGoes() && target.hasDeployed()) {
+            step.setDeployed(target.getDeployed());
         }
-        begun(step);
+        markStarted(step);
     }
 
     /**
      * Updates a service that is not in the stack's files to the current versions of the replaced secrets and configs.
      * Its other settings belong to its owner, who may change them at any time, so the rollback uses this method too.
      */
-    void updateFiles(StackStep.Builder step, FileConsumers files, boolean back) throws RejectedException {
-        Optional<Service> user = series.state().serviceByName(step.getServiceName())
-                .filter(service -> !service.hasJob() && !files.outdatedFiles(service).isEmpty());
-        if (user.isEmpty()) {
-            step.setProgress(Progress.DONE).setClockMillis(series.nowMillis());
+    void updateFiles(StackStep.Builder step, FileConsumers consumers, boolean rollingBack) throws RejectedException {
+        Optional<Service> consumer = transaction.state().serviceByName(step.getServiceName())
+                .filter(service -> !service.hasJob() && !consumers.outdatedFiles(service).isEmpty());
+        if (consumer.isEmpty()) {
+            step.setProgress(Progress.DONE).setClockMillis(transaction.nowMillis());
             return;
         }
-        Service service = user.get();
+        Service service = consumer.get();
         if (!step.getTouched()) {
             step.setBefore(ServiceVersion.newBuilder().setRevision(service.getRevision()));
         }
-        ServiceVersion wanted = version(service, step).toBuilder()
-                .setSpec(files.updated(spec(service)))
+        ServiceVersion target = captureVersion(service, step).toBuilder()
+                .setSpec(consumers.withCurrentVersions(spec(service)))
                 .setRevision(step.getBefore().getRevision())
                 .build();
-        if (back && service.getRevision() == step.getRevision()) {
-            restore(service, wanted);
+        if (rollingBack && service.getRevision() == step.getRevision()) {
+            restore(service, target);
         } else {
-            update(service, wanted);
+            update(service, target);
         }
-        begun(step);
+        markStarted(step);
     }
 
-    private void begun(StackStep.Builder step) {
+    private void markStarted(StackStep.Builder step) {
         step.setTouched(true)
                 .clearNext()
                 .setProgress(Progress.UNDER_WAY)
-                .setClockMillis(series.nowMillis())
-                .setRevision(series.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
+                .setClockMillis(transaction.nowMillis())
+                .setRevision(transaction.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
     }
 
     /**
      * Keeps the current replica count if the version does not set it: an autoscaler may have changed it since the
      * deployment started.
      */
-    private static ServiceVersion scaled(ServiceVersion version, Service service) {
+    private static ServiceVersion withCurrentReplicas(ServiceVersion version, Service service) {
         return version.getKeepsReplicas() && service.hasReplicated() && !service.hasJob()
                 ? version.toBuilder().setSpec(version.getSpec().toBuilder().setReplicated(service.getReplicated()))
                         .build()
@@ -118,13 +118,13 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
     }
 
     private void restore(Service service, ServiceVersion before) throws RejectedException {
-        if (!rollsBack(service, before)) {
+        if (!tryRollback(service, before)) {
             update(service, before);
         }
     }
 
     CreateServiceResponse create(ServiceVersion version) throws RejectedException {
-        return series.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version))).answer();
+        return transaction.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version))).response();
     }
 
     /** Keeps the {@code --force} counter: no file specifies it, so it does not count as a difference. */
@@ -136,7 +136,7 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
             throws RejectedException {
         ServiceSpec.Builder spec = version.getSpec().toBuilder();
         spec.getTaskBuilder().setForceUpdate(spec(service).getTask().getForceUpdate() + (force ? 1 : 0));
-        return series.add(new UpdateService(request(service, spec.build()).build(), image(version)));
+        return transaction.add(new UpdateService(request(service, spec.build()).build(), image(version)));
     }
 
     /**
@@ -144,26 +144,26 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
      * similar settings are restored first, because a rollback leaves them alone. Returns false if that is impossible:
      * the revision may have been pruned, or the old ports may not fit the current tasks.
      */
-    private boolean rollsBack(Service service, ServiceVersion before) {
+    private boolean tryRollback(Service service, ServiceVersion before) {
         TaskSpec task = before.getSpec().getTask();
         if (service.getRevision() == before.getRevision()
-                || series.state().revision(service.getId(), before.getRevision())
-                        .filter(kept -> TaskPolicies.onlyDiffer(kept.getTask(), task)).isEmpty()) {
+                || transaction.state().revision(service.getId(), before.getRevision())
+                        .filter(retained -> TaskPolicies.equalIgnoringPolicies(retained.getTask(), task)).isEmpty()) {
             return false;
         }
-        ServiceSpec rest =
-                before.getSpec().toBuilder().setTask(TaskPolicies.with(spec(service).getTask(), task)).build();
-        TransactionBuilder both = series.branch();
+        ServiceSpec otherSettings =
+                before.getSpec().toBuilder().setTask(TaskPolicies.withPolicies(spec(service).getTask(), task)).build();
+        TransactionBuilder attempt = transaction.branch();
         try {
-            both.add(new UpdateService(request(service, rest).setKeepPaused(true).build(), ResolvedImage.NONE));
-            both.add(new RollbackService(RollbackServiceRequest.newBuilder()
+            attempt.add(new UpdateService(request(service, otherSettings).setKeepPaused(true).build(), ResolvedImage.NONE));
+            attempt.add(new RollbackService(RollbackServiceRequest.newBuilder()
                     .setService(service.getId())
                     .setToRevision(before.getRevision())
                     .build()));
-        } catch (RejectedException refusal) {
+        } catch (RejectedException rejection) {
             return false;
         }
-        series.add(both.mutations());
+        transaction.add(attempt.mutations());
         return true;
     }
 
@@ -171,25 +171,25 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
      * Captures the service's version before its step. Includes the registry credentials if the step removes the
      * service, because they are deleted with it.
      */
-    private ServiceVersion version(Service service, StackStepOrBuilder step) {
+    private ServiceVersion captureVersion(Service service, StackStepOrBuilder step) {
         ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(spec(service))
                 .setRevision(service.getRevision())
                 .setKeepsReplicas(step.getNext().getKeepsReplicas())
-                .setImageDigest(series.state().currentRevision(service).map(Revision::getImageDigest).orElse(""));
-        series.state().currentRevision(service).filter(Revision::hasImageDetails)
+                .setImageDigest(transaction.state().currentRevision(service).map(Revision::getImageDigest).orElse(""));
+        transaction.state().currentRevision(service).filter(Revision::hasImageDetails)
                 .ifPresent(revision -> version.setImageDetails(revision.getImageDetails()));
         if (step.hasDeployed()) {
             version.setDeployed(step.getDeployed());
         }
         if (step.getGoes()) {
-            ServiceLogins.find(series.state(), service.getId(), version.getSpec().getTask().getContainer().getImage())
+            ServiceLogins.find(transaction.state(), service.getId(), version.getSpec().getTask().getContainer().getImage())
                     .ifPresent(version::setRegistryLogin);
         }
         return version.build();
     }
 
     private ServiceSpec spec(Service service) {
-        return new ServiceViews(series.state()).spec(service);
+        return new ServiceViews(transaction.state()).spec(service);
     }
 
     static UpdateServiceRequest.Builder request(Service service, ServiceSpec spec) {
@@ -204,7 +204,7 @@ record StepApplier(TransactionBuilder series, IdSource ids) {
     }
 
     private static ResolvedImage image(ServiceVersion version) {
-        return new ResolvedImage(Optional.of(version.getImageDigest()).filter(text -> !text.isEmpty()), List.of(),
+        return new ResolvedImage(Optional.of(version.getImageDigest()).filter(digest -> !digest.isEmpty()), List.of(),
                 version.hasImageDetails() ? Optional.of(version.getImageDetails()) : Optional.empty());
     }
 }

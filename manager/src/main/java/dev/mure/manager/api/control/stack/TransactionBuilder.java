@@ -30,9 +30,9 @@ final class TransactionBuilder {
 
     /** Adds a decision; adds nothing if it is rejected. */
     <R> DecisionResult<R> add(Decision<R> decision) throws RejectedException {
-        DecisionResult<R> decided = decision.decide(state, nowMillis);
-        add(decided.mutations());
-        return decided;
+        DecisionResult<R> result = decision.decide(state, nowMillis);
+        add(result.mutations());
+        return result;
     }
 
     void put(NamedObject object) {
@@ -43,10 +43,10 @@ final class TransactionBuilder {
         add(List.of(Mutation.newBuilder().setRemoveObject(id).build()));
     }
 
-    void add(List<Mutation> more) {
-        state = NextState.of(state, more, nowMillis);
-        mutations.addAll(more);
-        bytes += more.stream().mapToLong(Mutation::getSerializedSize).sum();
+    void add(List<Mutation> additional) {
+        state = NextState.of(state, additional, nowMillis);
+        mutations.addAll(additional);
+        bytes += additional.stream().mapToLong(Mutation::getSerializedSize).sum();
     }
 
     long bytes() {

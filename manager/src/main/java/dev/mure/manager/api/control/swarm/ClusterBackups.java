@@ -26,15 +26,15 @@ import java.util.concurrent.TimeUnit;
 public final class ClusterBackups {
 
     /** Limited because each backup retains its own version of the state. */
-    public static final int MOST_AT_ONCE = 4;
+    public static final int MAX_CONCURRENT = 4;
 
-    private static final int PART_BYTES = 1 << 16;
+    private static final int CHUNK_BYTES = 1 << 16;
     /** A backup is aborted if the client reads nothing for this long. */
-    private static final Duration SLOWEST_PART = Duration.ofSeconds(30);
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     private final ClusterReads reads;
     private final InstantSource clock;
-    private final Semaphore places = new Semaphore(MOST_AT_ONCE);
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
     ClusterBackups(ClusterReads reads, InstantSource clock) {
         this.reads = reads;
@@ -43,58 +43,58 @@ public final class ClusterBackups {
 
     /** Starts a backup on a new thread, and returns immediately. */
     void open(ServerCallStreamObserver<BackUpClusterResponse> out) {
-        if (!places.tryAcquire()) {
-            out.onError(Status.RESOURCE_EXHAUSTED.withDescription("this manager gives " + MOST_AT_ONCE
+        if (!permits.tryAcquire()) {
+            out.onError(Status.RESOURCE_EXHAUSTED.withDescription("this manager gives " + MAX_CONCURRENT
                     + " backups at the moment: try again when one is done, or at another manager")
                     .asRuntimeException());
             return;
         }
-        Parts parts = new Parts(out);
+        ChunkedOutput chunks = new ChunkedOutput(out);
         // Both handlers only wake the sender: the calling thread delivers the call's events, so it must not block.
-        out.setOnReadyHandler(parts::wake);
-        out.setOnCancelHandler(parts::wake);
+        out.setOnReadyHandler(chunks::wake);
+        out.setOnCancelHandler(chunks::wake);
         Duration timeout = LeaderForwarding.timeLeft();
         StreamThread.start("backup", () -> {
             try {
-                send(parts, timeout);
+                send(chunks, timeout);
             } finally {
-                places.release();
+                permits.release();
             }
         });
     }
 
-    private void send(Parts parts, Duration timeout) {
+    private void send(ChunkedOutput chunks, Duration timeout) {
         try {
             ClusterState state = reads.linearizable(timeout);
-            parts.send(BackUpClusterResponse.newBuilder()
-                    .setHeader(BackupContent.header(state, clock.instant(), MureVersion.OWN))
+            chunks.send(BackUpClusterResponse.newBuilder()
+                    .setHeader(BackupContent.header(state, clock.instant(), MureVersion.CURRENT))
                     .build());
-            BackupContent.write(state, parts);
-            parts.flush();
-            parts.out.onCompleted();
+            BackupContent.write(state, chunks);
+            chunks.flush();
+            chunks.out.onCompleted();
         } catch (StatusException e) {
-            parts.fail(e);
+            chunks.fail(e);
         } catch (IOException e) {
-            parts.fail(Status.CANCELLED.withDescription(e.getMessage()).asException());
+            chunks.fail(Status.CANCELLED.withDescription(e.getMessage()).asException());
         } catch (InterruptedException e) {
-            parts.fail(Statuses.interrupted());
+            chunks.fail(Statuses.interrupted());
         }
     }
 
     /** Splits the content into messages. Not thread-safe, except for {@link #wake}. */
-    private static final class Parts extends OutputStream {
+    private static final class ChunkedOutput extends OutputStream {
 
         private final ServerCallStreamObserver<BackUpClusterResponse> out;
-        private final Semaphore wakes = new Semaphore(0);
-        private final byte[] part = new byte[PART_BYTES];
+        private final Semaphore wakeUps = new Semaphore(0);
+        private final byte[] buffer = new byte[CHUNK_BYTES];
         private int filled;
 
-        Parts(ServerCallStreamObserver<BackUpClusterResponse> out) {
+        ChunkedOutput(ServerCallStreamObserver<BackUpClusterResponse> out) {
             this.out = out;
         }
 
         void wake() {
-            wakes.release();
+            wakeUps.release();
         }
 
         @Override
@@ -106,11 +106,11 @@ public final class ClusterBackups {
         public void write(byte[] bytes, int offset, int length) throws IOException {
             int from = offset;
             while (from < offset + length) {
-                if (filled == part.length) {
+                if (filled == buffer.length) {
                     flush();
                 }
-                int count = Math.min(offset + length - from, part.length - filled);
-                System.arraycopy(bytes, from, part, filled, count);
+                int count = Math.min(offset + length - from, buffer.length - filled);
+                System.arraycopy(bytes, from, buffer, filled, count);
                 filled += count;
                 from += count;
             }
@@ -120,7 +120,7 @@ public final class ClusterBackups {
         @Override
         public void flush() throws IOException {
             if (filled > 0) {
-                send(BackUpClusterResponse.newBuilder().setContent(ByteString.copyFrom(part, 0, filled)).build());
+                send(BackUpClusterResponse.newBuilder().setContent(ByteString.copyFrom(buffer, 0, filled)).build());
                 filled = 0;
             }
         }
@@ -131,8 +131,8 @@ public final class ClusterBackups {
                     if (out.isCancelled()) {
                         throw new IOException("the client has gone");
                     }
-                    if (!wakes.tryAcquire(SLOWEST_PART.toNanos(), TimeUnit.NANOSECONDS)) {
-                        throw new IOException("the client took nothing for " + SLOWEST_PART.toSeconds() + " s");
+                    if (!wakeUps.tryAcquire(STALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+                        throw new IOException("the client took nothing for " + STALL_TIMEOUT.toSeconds() + " s");
                     }
                 }
             } catch (InterruptedException e) {

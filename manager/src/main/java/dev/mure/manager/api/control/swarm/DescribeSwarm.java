@@ -11,39 +11,39 @@ public final class DescribeSwarm {
 
     /** A manager's local view. A port, implemented on top of {@code raft} and the peer health checks. */
     @FunctionalInterface
-    public interface View {
-        GetSwarmStatusResponse look();
+    public interface LocalView {
+        GetSwarmStatusResponse describe();
     }
 
-    private static final Duration ASK = Duration.ofMillis(800);
+    private static final Duration LEADER_QUERY_TIMEOUT = Duration.ofMillis(800);
 
     private final LeaderClient leader;
-    private final View own;
+    private final LocalView local;
 
-    public DescribeSwarm(LeaderClient leader, View own) {
+    public DescribeSwarm(LeaderClient leader, LocalView local) {
         this.leader = leader;
-        this.own = own;
+        this.local = local;
     }
 
-    GetSwarmStatusResponse look(GetSwarmStatusRequest request) throws InterruptedException {
+    GetSwarmStatusResponse describe(GetSwarmStatusRequest request) throws InterruptedException {
         if (!request.getOwnView() && leader.address().isPresent()) {
-            var answer = leader.ask(ControlGrpc.getGetSwarmStatusMethod(),
-                    GetSwarmStatusRequest.newBuilder().setOwnView(true).build(), ASK);
-            if (answer instanceof LeaderClient.Outcome.Answered<GetSwarmStatusResponse>(GetSwarmStatusResponse seen)) {
-                return withSelf(seen);
+            var result = leader.call(ControlGrpc.getGetSwarmStatusMethod(),
+                    GetSwarmStatusRequest.newBuilder().setOwnView(true).build(), LEADER_QUERY_TIMEOUT);
+            if (result instanceof LeaderClient.Outcome.Succeeded<GetSwarmStatusResponse>(GetSwarmStatusResponse leaderView)) {
+                return withSelf(leaderView);
             }
         }
-        return own.look();
+        return local.describe();
     }
 
     /**
      * Marks this manager as {@code self}, because the leader's response marks the leader and not the manager that the
      * client called.
      */
-    private GetSwarmStatusResponse withSelf(GetSwarmStatusResponse seen) {
-        GetSwarmStatusResponse.Builder answer = seen.toBuilder();
-        answer.getManagersBuilderList()
+    private GetSwarmStatusResponse withSelf(GetSwarmStatusResponse leaderView) {
+        GetSwarmStatusResponse.Builder result = leaderView.toBuilder();
+        result.getManagersBuilderList()
                 .forEach(manager -> manager.setSelf(manager.getNodeId().equals(leader.selfId())));
-        return answer.build();
+        return result.build();
     }
 }

@@ -17,11 +17,11 @@ import java.util.Optional;
 public record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryLimitResponse> {
 
     /** Limited because every manager holds all tasks in memory, and a crashing service adds tasks indefinitely. */
-    private static final int MOST = 1_000;
+    private static final int MAX_LIMIT = 1_000;
 
     @Override
     public DecisionResult<SetTaskHistoryLimitResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        RequestChecks.require(limit >= 0 && limit <= MOST, "task history limit: must be from 0 to " + MOST);
+        RequestChecks.require(limit >= 0 && limit <= MAX_LIMIT, "task history limit: must be from 0 to " + MAX_LIMIT);
         Cluster cluster = ClusterAuthority.of(pending).cluster();
         List<Mutation> mutations = cluster.getTaskHistoryLimit() == limit
                 ? List.of()

@@ -17,16 +17,16 @@ import io.grpc.stub.ServerCalls;
 import java.time.InstantSource;
 
 /** Handles the Control API calls for the cluster as a whole and for this manager's membership. */
-public final class SwarmCalls implements ControlMethods.Subject {
+public final class SwarmCalls implements ControlMethods.MethodGroup {
 
     private final KnownLeader leadership;
-    private final LeaveSwarm departure;
+    private final LeaveSwarm leaveSwarm;
     private final DescribeSwarm status;
     private final ClusterBackups backups;
 
-    public SwarmCalls(ClusterReads reads, KnownLeader leadership, LeaveSwarm departure, DescribeSwarm status) {
+    public SwarmCalls(ClusterReads reads, KnownLeader leadership, LeaveSwarm leaveSwarm, DescribeSwarm status) {
         this.leadership = leadership;
-        this.departure = departure;
+        this.leaveSwarm = leaveSwarm;
         this.status = status;
         this.backups = new ClusterBackups(reads, InstantSource.system());
     }
@@ -34,7 +34,7 @@ public final class SwarmCalls implements ControlMethods.Subject {
     @Override
     public void addTo(ControlMethods methods) {
         methods.read(ControlGrpc.getGetClusterMethod(), (request, state) -> GetClusterResponse.newBuilder()
-                .setCluster(shown(state.cluster().orElse(Cluster.getDefaultInstance()), request.getForDocker()))
+                .setCluster(redact(state.cluster().orElse(Cluster.getDefaultInstance()), request.getForDocker()))
                 .setLeaderId(leadership.leaderId().orElse(""))
                 .setAutolock(state.cluster().filter(cluster -> !cluster.getEncryption().getUnlockKey().isEmpty())
                         .isPresent())
@@ -43,17 +43,17 @@ public final class SwarmCalls implements ControlMethods.Subject {
                 .build());
         methods.write(ControlGrpc.getSetTaskHistoryLimitMethod(),
                 request -> new SetTaskHistoryLimit(request.getLimit()));
-        methods.answer(ControlGrpc.getGetSwarmStatusMethod(), status::look);
-        methods.answer(ControlGrpc.getLeaveSwarmMethod(), request -> {
-            departure.leave(request.getForce(), LeaderForwarding.timeLeft());
+        methods.unary(ControlGrpc.getGetSwarmStatusMethod(), status::describe);
+        methods.unary(ControlGrpc.getLeaveSwarmMethod(), request -> {
+            leaveSwarm.leave(request.getForce(), LeaderForwarding.timeLeft());
             return LeaveSwarmResponse.getDefaultInstance();
         });
         methods.add(ControlGrpc.getBackUpClusterMethod(), ServerCalls.asyncServerStreamingCall(
                 (request, out) -> backups.open((ServerCallStreamObserver<BackUpClusterResponse>) out)));
     }
 
-    private static Cluster.Builder shown(Cluster cluster, boolean forDocker) {
-        Cluster.Builder shown = cluster.toBuilder().clearTrust().clearEncryption();
-        return forDocker ? shown : shown.clearSentSettings();
+    private static Cluster.Builder redact(Cluster cluster, boolean forDocker) {
+        Cluster.Builder redacted = cluster.toBuilder().clearTrust().clearEncryption();
+        return forDocker ? redacted : redacted.clearSentSettings();
     }
 }

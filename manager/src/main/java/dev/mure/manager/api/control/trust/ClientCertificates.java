@@ -42,7 +42,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
 
     IssueClientCertificateResponse issue(IssueClientCertificateRequest request, Decisions decisions)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        PublicKey key = key(request.getPublicKey());
+        PublicKey key = parseKey(request.getPublicKey());
         Instant now = CertificateTime.now(wallTime);
         IssueClientCertificate.Granted granted = decisions.commit(
                 new IssueClientCertificate(request, digest(key), Caller.current(), now), LeaderForwarding.timeLeft());
@@ -55,7 +55,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
 
     RenewClientCertificateResponse renew(RenewClientCertificateRequest request, Decisions decisions)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        PublicKey key = key(request.getPublicKey());
+        PublicKey key = parseKey(request.getPublicKey());
         Instant now = CertificateTime.now(wallTime);
         IssueClientCertificate.Granted granted = decisions.commit(
                 new RenewClientCertificate(digest(key), Caller.current(), now), LeaderForwarding.timeLeft());
@@ -67,18 +67,18 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
 
     private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now) throws RejectedException {
         X509Certificate certificate =
-                granted.authority().authority().issue(key, granted.holder(), granted.valid(), random, now);
+                granted.authority().signingCa().issue(key, granted.holder(), granted.validity(), random, now);
         log.info("Client certificate {} ({}) was given to {}, good until {}, by {}", id(digest(key)),
                 granted.holder().role().unit(), granted.holder().name(), certificate.getNotAfter().toInstant(),
-                Caller.current().words());
+                Caller.current().describe());
         return ByteString.copyFrom(Certificates.encoded(certificate));
     }
 
-    private static PublicKey key(ByteString der) throws RejectedException {
+    private static PublicKey parseKey(ByteString der) throws RejectedException {
         try {
             return OperatorKey.parse(der.toByteArray());
         } catch (IllegalArgumentException e) {
-            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.line(e));
+            throw new RejectedException(RejectedException.Kind.INVALID, Statuses.message(e));
         }
     }
 
@@ -92,13 +92,13 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
     }
 
     /** True if the certificate is revoked in this state. */
-    public static boolean revoked(ClusterState state, X509Certificate certificate) {
+    public static boolean isRevoked(ClusterState state, X509Certificate certificate) {
         ByteString digest = digest(certificate.getPublicKey());
         return state.cluster()
                 .map(Cluster::getClientCertificatesList)
                 .stream()
-                .flatMap(known -> known.stream())
+                .flatMap(issued -> issued.stream())
                 .filter(ClientCertificate::getRevoked)
-                .anyMatch(known -> known.getKeyDigest().equals(digest));
+                .anyMatch(issued -> issued.getKeyDigest().equals(digest));
     }
 }

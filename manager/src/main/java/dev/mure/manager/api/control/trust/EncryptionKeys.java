@@ -26,17 +26,17 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
 
     GetUnlockKeyResponse unlockKey(ClusterState state) {
         return GetUnlockKeyResponse.newBuilder()
-                .setUnlockKey(unlockKeyOf(state).map(UnlockKey::text).orElse(""))
+                .setUnlockKey(unlockKeyOf(state).map(UnlockKey::format).orElse(""))
                 .setIndex(state.index())
                 .build();
     }
 
     SetAutolock setAutolock(boolean enabled) {
-        return new SetAutolock(enabled, UnlockKey.fresh(random), nextDataKey());
+        return new SetAutolock(enabled, UnlockKey.generate(random), nextDataKey());
     }
 
     RotateUnlockKey rotateUnlockKey() {
-        return new RotateUnlockKey(UnlockKey.fresh(random), nextDataKey());
+        return new RotateUnlockKey(UnlockKey.generate(random), nextDataKey());
     }
 
     RotateDataKey rotateDataKey() {
@@ -48,15 +48,15 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
      * id.
      */
     private DataKey nextDataKey() {
-        return DataKey.fresh(ring.get().newestId() + 1, random);
+        return DataKey.generate(ring.get().newestId() + 1, random);
     }
 
     /** Returns the key with which managers lock their key files; empty if autolock is off. */
     public static Optional<UnlockKey> unlockKeyOf(ClusterState state) {
-        return state.cluster().flatMap(cluster -> UnlockKey.in(cluster.getEncryption()));
+        return state.cluster().flatMap(cluster -> UnlockKey.from(cluster.getEncryption()));
     }
 
-    public static Cluster cluster(ClusterState state) throws RejectedException {
+    public static Cluster requireCluster(ClusterState state) throws RejectedException {
         return state.cluster()
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "this cluster is not initialised yet"));
@@ -66,20 +66,20 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
      * Returns the mutations that set or clear the unlock key and then introduce a new data key. The unlock key comes
      * first, because the data key mutation applies on top of the resulting cluster object.
      */
-    static List<Mutation> exchange(Cluster cluster, Optional<UnlockKey> lock, DataKey fresh) {
+    static List<Mutation> rotationMutations(Cluster cluster, Optional<UnlockKey> unlockKey, DataKey newKey) {
         ClusterEncryption.Builder encryption = cluster.getEncryption().toBuilder().clearUnlockKey();
-        lock.ifPresent(key -> encryption.setUnlockKey(ByteString.copyFrom(key.encoded())));
-        int id = nextId(cluster, fresh);
+        unlockKey.ifPresent(key -> encryption.setUnlockKey(ByteString.copyFrom(key.encoded())));
+        int id = nextDataKeyId(cluster, newKey);
         return List.of(
                 Mutation.newBuilder().setPutCluster(cluster.toBuilder().setEncryption(encryption)).build(),
                 Mutation.newBuilder()
                         .setBeginDataKey(BeginDataKey.newBuilder()
                                 .setId(id)
-                                .setKey(ByteString.copyFrom(fresh.encoded())))
+                                .setKey(ByteString.copyFrom(newKey.encoded())))
                         .build());
     }
 
-    static int nextId(Cluster cluster, DataKey fresh) {
-        return Math.max(cluster.getEncryption().getDataKeyId() + 1, fresh.id());
+    static int nextDataKeyId(Cluster cluster, DataKey newKey) {
+        return Math.max(cluster.getEncryption().getDataKeyId() + 1, newKey.id());
     }
 }

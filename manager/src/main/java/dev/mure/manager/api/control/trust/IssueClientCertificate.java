@@ -33,13 +33,13 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         implements
             Decision<IssueClientCertificate.Granted> {
 
-    static final Duration SHORTEST = Duration.ofHours(1);
-    static final Duration LONGEST = Duration.ofDays(400);
-    static final int MOST_AT_A_TIME = 1_000;
+    static final Duration MIN_VALIDITY = Duration.ofHours(1);
+    static final Duration MAX_VALIDITY = Duration.ofDays(400);
+    static final int MAX_CERTIFICATES = 1_000;
 
-    private static final Duration DEFAULT = Duration.ofDays(30);
+    private static final Duration DEFAULT_VALIDITY = Duration.ofDays(30);
     /** Tolerated clock skew. */
-    private static final Duration MARGIN = Duration.ofHours(1);
+    private static final Duration CLOCK_SKEW_MARGIN = Duration.ofHours(1);
 
     /**
      * The certificate to sign. Signing happens after the commit, off the leader's thread.
@@ -47,64 +47,64 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
      * @param validity the validity period
      * @param index the state index from which the certificate is recorded
      */
-    record Granted(OperatorIdentity holder, Duration valid, ClusterAuthority authority, long index) {}
+    record Granted(OperatorIdentity holder, Duration validity, ClusterAuthority authority, long index) {}
 
     @Override
     public DecisionResult<Granted> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
-        RequestChecks.require(OperatorIdentity.isName(request.getName()),
-                "name " + SpecValidation.quoted(request.getName()) + ": must have " + OperatorIdentity.NAMES);
+        RequestChecks.require(OperatorIdentity.isValidName(request.getName()),
+                "name " + SpecValidation.quote(request.getName()) + ": must have " + OperatorIdentity.NAME_RULE);
         OperatorIdentity holder =
                 new OperatorIdentity(request.getName(), role(request.getRole()), authority.clusterId());
-        Duration valid = valid();
-        List<ClientCertificate> good = authority.cluster()
+        Duration validity = requestedValidity();
+        List<ClientCertificate> retained = authority.cluster()
                 .getClientCertificatesList()
                 .stream()
-                .filter(known -> known.getForgetClockMillis() > nowMillis)
+                .filter(certificate -> certificate.getForgetClockMillis() > nowMillis)
                 .toList();
-        Optional<ClientCertificate> same =
-                good.stream().filter(known -> known.getKeyDigest().equals(keyDigest)).findFirst();
-        if (same.isPresent()) {
-            return DecisionResult.unchanged(new Granted(holder, repeated(same.get()), authority, pending.index()));
+        Optional<ClientCertificate> existing =
+                retained.stream().filter(certificate -> certificate.getKeyDigest().equals(keyDigest)).findFirst();
+        if (existing.isPresent()) {
+            return DecisionResult.unchanged(new Granted(holder, remainingValidity(existing.get()), authority, pending.index()));
         }
-        if (good.size() >= MOST_AT_A_TIME) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "there are " + MOST_AT_A_TIME
+        if (retained.size() >= MAX_CERTIFICATES) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "there are " + MAX_CERTIFICATES
                     + " client certificates already: wait until one expires, and give out fewer");
         }
-        ClientCertificate.Builder noted = dated(ClientCertificate.newBuilder(), valid, now, nowMillis)
+        ClientCertificate.Builder entry = withExpiry(ClientCertificate.newBuilder(), validity, now, nowMillis)
                 .setKeyDigest(keyDigest)
                 .setName(request.getName())
                 .setRole(request.getRole())
                 .setGivenBy(caller.operator());
         if (request.getRenewable()) {
-            noted.setRenewableFor(Durations.fromMillis(valid.toMillis()));
+            entry.setRenewableFor(Durations.fromMillis(validity.toMillis()));
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder()
                 .setPutCluster(authority.cluster()
                         .toBuilder()
                         .clearClientCertificates()
-                        .addAllClientCertificates(good)
-                        .addClientCertificates(noted))
+                        .addAllClientCertificates(retained)
+                        .addClientCertificates(entry))
                 .build());
         return new DecisionResult<>(mutations, Optional.empty(),
-                new Granted(holder, valid, authority, NextState.index(pending, mutations)));
+                new Granted(holder, validity, authority, NextState.index(pending, mutations)));
     }
 
     /** Sets the record's expiry to {@code validity} from now. */
-    static ClientCertificate.Builder dated(ClientCertificate.Builder noted, Duration valid, Instant now,
+    static ClientCertificate.Builder withExpiry(ClientCertificate.Builder entry, Duration validity, Instant now,
             long nowMillis) {
-        return noted.setNotAfter(Timestamps.fromMillis(now.plus(valid).toEpochMilli()))
-                .setForgetClockMillis(nowMillis + valid.plus(MARGIN).toMillis());
+        return entry.setNotAfter(Timestamps.fromMillis(now.plus(validity).toEpochMilli()))
+                .setForgetClockMillis(nowMillis + validity.plus(CLOCK_SKEW_MARGIN).toMillis());
     }
 
     /** Handles a retried request: returns the remaining validity of the certificate that was already granted. */
-    private Duration repeated(ClientCertificate known) throws RejectedException {
-        RequestChecks.require(!known.getRevoked() && known.getName().equals(request.getName())
-                && known.getRole() == request.getRole() && known.hasRenewableFor() == request.getRenewable(),
+    private Duration remainingValidity(ClientCertificate certificate) throws RejectedException {
+        RequestChecks.require(!certificate.getRevoked() && certificate.getName().equals(request.getName())
+                && certificate.getRole() == request.getRole() && certificate.hasRenewableFor() == request.getRenewable(),
                 "public key: there is a certificate for it already: make a new key");
-        Duration rest = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(known.getNotAfter())));
-        RequestChecks.require(rest.isPositive(), "public key: its certificate has expired: make a new key");
-        return rest;
+        Duration remaining = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
+        RequestChecks.require(remaining.isPositive(), "public key: its certificate has expired: make a new key");
+        return remaining;
     }
 
     static OperatorRole role(dev.mure.v1.OperatorRole role) throws RejectedException {
@@ -116,14 +116,14 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         };
     }
 
-    private Duration valid() throws RejectedException {
+    private Duration requestedValidity() throws RejectedException {
         if (!request.hasValid()) {
-            return DEFAULT;
+            return DEFAULT_VALIDITY;
         }
         RequestChecks.require(Durations.isValid(request.getValid()), "valid: is no duration");
-        Duration valid = Duration.ofSeconds(request.getValid().getSeconds(), request.getValid().getNanos());
-        RequestChecks.require(valid.compareTo(SHORTEST) >= 0 && valid.compareTo(LONGEST) <= 0,
-                "valid: must be from " + SHORTEST.toHours() + "h to " + LONGEST.toHours() + "h (400 days)");
-        return valid;
+        Duration validity = Duration.ofSeconds(request.getValid().getSeconds(), request.getValid().getNanos());
+        RequestChecks.require(validity.compareTo(MIN_VALIDITY) >= 0 && validity.compareTo(MAX_VALIDITY) <= 0,
+                "valid: must be from " + MIN_VALIDITY.toHours() + "h to " + MAX_VALIDITY.toHours() + "h (400 days)");
+        return validity;
     }
 }

@@ -23,7 +23,7 @@ public record JoinTokens(String selfId, RandomGenerator random) {
     GetJoinTokenResponse token(ClusterState state, CertificateRole role) throws RejectedException {
         return GetJoinTokenResponse.newBuilder()
                 .setToken(ClusterAuthority.of(state).token(ClusterAuthority.role(role)).text())
-                .addAllManagerAddresses(addresses(state))
+                .addAllManagerAddresses(managerAddresses(state))
                 .setIndex(state.index())
                 .build();
     }
@@ -32,7 +32,7 @@ public record JoinTokens(String selfId, RandomGenerator random) {
         return new RotateJoinToken(request.getRole(), JoinToken.newSecret(random));
     }
 
-    private List<String> addresses(ClusterState state) {
+    private List<String> managerAddresses(ClusterState state) {
         return state.nodes()
                 .stream()
                 .filter(Node::hasManager)

@@ -33,45 +33,45 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
     @Override
     public DecisionResult<IssueClientCertificate.Granted> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
-        List<ClientCertificate> all = authority.cluster().getClientCertificatesList();
-        ClientCertificate known = all.stream()
-                .filter(one -> one.getKeyDigest().equals(keyDigest) && mayAskFor(one))
+        List<ClientCertificate> certificates = authority.cluster().getClientCertificatesList();
+        ClientCertificate certificate = certificates.stream()
+                .filter(candidate -> candidate.getKeyDigest().equals(keyDigest) && canRenew(candidate))
                 .findFirst()
-                .orElseThrow(() -> refusal(RejectedException.Kind.NOT_FOUND, "is not known to this cluster, or is another's"));
-        Duration rest = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(known.getNotAfter())));
-        require(!known.getRevoked(), "was revoked");
-        require(!known.getOutgoing(), "ends with the root that is being replaced");
-        require(known.hasRenewableFor(), "is not renewable");
-        require(rest.isPositive(), "has expired");
-        OperatorIdentity holder = new OperatorIdentity(known.getName(), IssueClientCertificate.role(known.getRole()),
+                .orElseThrow(() -> rejection(RejectedException.Kind.NOT_FOUND, "is not known to this cluster, or is another's"));
+        Duration remaining = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
+        require(!certificate.getRevoked(), "was revoked");
+        require(!certificate.getOutgoing(), "ends with the root that is being replaced");
+        require(certificate.hasRenewableFor(), "is not renewable");
+        require(remaining.isPositive(), "has expired");
+        OperatorIdentity holder = new OperatorIdentity(certificate.getName(), IssueClientCertificate.role(certificate.getRole()),
                 authority.clusterId());
-        Duration valid = Duration.ofMillis(Durations.toMillis(known.getRenewableFor()));
+        Duration validity = Duration.ofMillis(Durations.toMillis(certificate.getRenewableFor()));
         // Write nothing until a third of the validity has passed, so that a retry is harmless and read-only operators
         // cannot fill the log.
-        if (rest.compareTo(valid.minus(valid.dividedBy(3))) > 0) {
-            return DecisionResult.unchanged(new IssueClientCertificate.Granted(holder, rest, authority, pending.index()));
+        if (remaining.compareTo(validity.minus(validity.dividedBy(3))) > 0) {
+            return DecisionResult.unchanged(new IssueClientCertificate.Granted(holder, remaining, authority, pending.index()));
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder()
-                .setPutCluster(authority.cluster().toBuilder().setClientCertificates(all.indexOf(known),
-                        IssueClientCertificate.dated(known.toBuilder(), valid, now, nowMillis)))
+                .setPutCluster(authority.cluster().toBuilder().setClientCertificates(certificates.indexOf(certificate),
+                        IssueClientCertificate.withExpiry(certificate.toBuilder(), validity, now, nowMillis)))
                 .build());
         return new DecisionResult<>(mutations, Optional.empty(),
-                new IssueClientCertificate.Granted(holder, valid, authority, NextState.index(pending, mutations)));
+                new IssueClientCertificate.Granted(holder, validity, authority, NextState.index(pending, mutations)));
     }
 
-    private boolean mayAskFor(ClientCertificate known) {
-        return caller.kind() != Caller.Kind.READER || (known.getName().equals(caller.operator())
-                && known.getRole() == OperatorRole.OPERATOR_ROLE_READ_ONLY);
+    private boolean canRenew(ClientCertificate certificate) {
+        return caller.kind() != Caller.Kind.READER || (certificate.getName().equals(caller.operator())
+                && certificate.getRole() == OperatorRole.OPERATOR_ROLE_READ_ONLY);
     }
 
-    private void require(boolean condition, String otherwise) throws RejectedException {
+    private void require(boolean condition, String reason) throws RejectedException {
         if (!condition) {
-            throw refusal(RejectedException.Kind.FAILED_PRECONDITION, otherwise);
+            throw rejection(RejectedException.Kind.FAILED_PRECONDITION, reason);
         }
     }
 
-    private RejectedException refusal(RejectedException.Kind kind, String why) {
-        return new RejectedException(kind, "client certificate " + ClientCertificates.id(keyDigest) + " " + why
+    private RejectedException rejection(RejectedException.Kind kind, String reason) {
+        return new RejectedException(kind, "client certificate " + ClientCertificates.id(keyDigest) + " " + reason
                 + ": have another made with 'mure swarm client-certificate --renewable NAME'");
     }
 }

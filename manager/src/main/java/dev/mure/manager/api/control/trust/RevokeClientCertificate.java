@@ -26,32 +26,32 @@ record RevokeClientCertificate(String id) implements Decision<RevokeClientCertif
     @Override
     public DecisionResult<RevokeClientCertificateResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Cluster cluster = ClusterAuthority.of(pending).cluster();
-        int position = position(cluster.getClientCertificatesList());
-        ClientCertificate known = cluster.getClientCertificates(position);
-        List<Mutation> mutations = known.getRevoked()
+        int index = findIndex(cluster.getClientCertificatesList());
+        ClientCertificate issued = cluster.getClientCertificates(index);
+        List<Mutation> mutations = issued.getRevoked()
                 ? List.of()
                 : List.of(Mutation.newBuilder()
                         .setPutCluster(cluster.toBuilder()
-                                .setClientCertificates(position, known.toBuilder().setRevoked(true)))
+                                .setClientCertificates(index, issued.toBuilder().setRevoked(true)))
                         .build());
         return new DecisionResult<>(mutations, Optional.empty(), RevokeClientCertificateResponse.newBuilder()
-                .setName(known.getName())
+                .setName(issued.getName())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
 
-    private int position(List<ClientCertificate> known) throws RejectedException {
+    private int findIndex(List<ClientCertificate> issued) throws RejectedException {
         RequestChecks.require(!id.isEmpty(), "id: is empty");
-        List<Integer> fitting = IntStream.range(0, known.size())
-                .filter(at -> ClientCertificates.id(known.get(at).getKeyDigest()).startsWith(id))
+        List<Integer> matches = IntStream.range(0, issued.size())
+                .filter(i -> ClientCertificates.id(issued.get(i).getKeyDigest()).startsWith(id))
                 .boxed()
                 .toList();
-        if (fitting.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "client certificate " + SpecValidation.quoted(id)
+        if (matches.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "client certificate " + SpecValidation.quote(id)
                     + " not found: 'mure swarm client-certificate --list' shows those that may be good");
         }
-        RequestChecks.require(fitting.size() == 1, "client certificate " + SpecValidation.quoted(id)
-                + " is ambiguous: " + fitting.size() + " ids begin so");
-        return fitting.getFirst();
+        RequestChecks.require(matches.size() == 1, "client certificate " + SpecValidation.quote(id)
+                + " is ambiguous: " + matches.size() + " ids begin so");
+        return matches.getFirst();
     }
 }

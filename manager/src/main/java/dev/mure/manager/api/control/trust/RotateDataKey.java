@@ -17,11 +17,11 @@ record RotateDataKey(DataKey dataKey) implements Decision<RotateDataKeyResponse>
 
     @Override
     public DecisionResult<RotateDataKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        Cluster cluster = EncryptionKeys.cluster(pending);
+        Cluster cluster = EncryptionKeys.requireCluster(pending);
         List<Mutation> mutations =
-                EncryptionKeys.exchange(cluster, EncryptionKeys.unlockKeyOf(pending), dataKey);
+                EncryptionKeys.rotationMutations(cluster, EncryptionKeys.unlockKeyOf(pending), dataKey);
         return new DecisionResult<>(mutations, Optional.empty(), RotateDataKeyResponse.newBuilder()
-                .setDataKeyId(EncryptionKeys.nextId(cluster, dataKey))
+                .setDataKeyId(EncryptionKeys.nextDataKeyId(cluster, dataKey))
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Optional;
 
 /** Rotates the secret of the join token for one role. */
-public record RotateJoinToken(CertificateRole wanted, String newSecret) implements Decision<RotateJoinTokenResponse> {
+public record RotateJoinToken(CertificateRole requestedRole, String newSecret) implements Decision<RotateJoinTokenResponse> {
 
     @Override
     public DecisionResult<RotateJoinTokenResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        NodeRole role = ClusterAuthority.role(wanted);
+        NodeRole role = ClusterAuthority.role(requestedRole);
         Cluster.Builder cluster = ClusterAuthority.of(pending).cluster().toBuilder();
         switch (role) {
             case WORKER -> cluster.getTrustBuilder().setWorkerSecret(newSecret);

@@ -21,12 +21,12 @@ record RotateUnlockKey(UnlockKey unlockKey, DataKey dataKey) implements Decision
 
     @Override
     public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        Cluster cluster = EncryptionKeys.cluster(pending);
+        Cluster cluster = EncryptionKeys.requireCluster(pending);
         if (cluster.getEncryption().getUnlockKey().isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "no unlock key is set: 'mure swarm update --autolock=true' sets one");
         }
-        List<Mutation> mutations = EncryptionKeys.exchange(cluster, Optional.of(unlockKey), dataKey);
+        List<Mutation> mutations = EncryptionKeys.rotationMutations(cluster, Optional.of(unlockKey), dataKey);
         return new DecisionResult<>(mutations, Optional.empty(),
                 RotateUnlockKeyResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }

@@ -24,18 +24,18 @@ record SetAutolock(boolean enabled, UnlockKey unlockKey, DataKey dataKey) implem
 
     @Override
     public DecisionResult<SetAutolockResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        Cluster cluster = EncryptionKeys.cluster(pending);
-        boolean on = !cluster.getEncryption().getUnlockKey().isEmpty();
-        List<Mutation> mutations = on == enabled ? List.of() : change(cluster);
+        Cluster cluster = EncryptionKeys.requireCluster(pending);
+        boolean wasEnabled = !cluster.getEncryption().getUnlockKey().isEmpty();
+        List<Mutation> mutations = wasEnabled == enabled ? List.of() : toggleMutations(cluster);
         return new DecisionResult<>(mutations, Optional.empty(), SetAutolockResponse.newBuilder()
                 .setChanged(!mutations.isEmpty())
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
 
-    private List<Mutation> change(Cluster cluster) {
+    private List<Mutation> toggleMutations(Cluster cluster) {
         return enabled
-                ? EncryptionKeys.exchange(cluster, Optional.of(unlockKey), dataKey)
+                ? EncryptionKeys.rotationMutations(cluster, Optional.of(unlockKey), dataKey)
                 : List.of(Mutation.newBuilder()
                         .setPutCluster(cluster.toBuilder()
                                 .setEncryption(cluster.getEncryption().toBuilder().clearUnlockKey()))

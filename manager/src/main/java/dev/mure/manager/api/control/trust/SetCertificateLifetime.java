@@ -19,16 +19,16 @@ import java.util.Optional;
 /** Sets the validity period of node certificates issued from now on. */
 record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertificateLifetimeResponse> {
 
-    private static final Duration SHORTEST = Durations.fromHours(1);
+    private static final Duration MIN_LIFETIME = Durations.fromHours(1);
     /** Removed nodes and revoked keys are retained for one day longer than this. */
-    private static final Duration LONGEST = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
+    private static final Duration MAX_LIFETIME = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
 
     @Override
     public DecisionResult<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        RequestChecks.require(Durations.isValid(lifetime) && Durations.compare(lifetime, SHORTEST) >= 0
-                && Durations.compare(lifetime, LONGEST) <= 0,
+        RequestChecks.require(Durations.isValid(lifetime) && Durations.compare(lifetime, MIN_LIFETIME) >= 0
+                && Durations.compare(lifetime, MAX_LIFETIME) <= 0,
                 "certificate lifetime: must be from "
-                        + Durations.toHours(SHORTEST) + "h to " + Durations.toHours(LONGEST) + "h (90 days)");
+                        + Durations.toHours(MIN_LIFETIME) + "h to " + Durations.toHours(MAX_LIFETIME) + "h (90 days)");
         Cluster cluster = ClusterAuthority.of(pending).cluster();
         List<Mutation> mutations = cluster.hasCertificateLifetime() && cluster.getCertificateLifetime().equals(lifetime)
                 ? List.of()

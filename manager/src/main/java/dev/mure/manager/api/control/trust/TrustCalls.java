@@ -13,7 +13,7 @@ import dev.mure.v1.OperatorRole;
 import java.util.function.LongSupplier;
 
 /** Control API handlers for join tokens, certificates and the cluster's encryption keys. */
-public final class TrustCalls implements ControlMethods.Subject {
+public final class TrustCalls implements ControlMethods.MethodGroup {
 
     private final Decisions decisions;
     private final LongSupplier stateClock;
@@ -39,7 +39,7 @@ public final class TrustCalls implements ControlMethods.Subject {
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.answer(ControlGrpc.getGetCallerMethod(), _ -> GetCallerResponse.newBuilder()
+        methods.unary(ControlGrpc.getGetCallerMethod(), _ -> GetCallerResponse.newBuilder()
                 .setName(Caller.current().operator())
                 .setRole(Caller.current().kind() == Caller.Kind.READER
                         ? OperatorRole.OPERATOR_ROLE_READ_ONLY
@@ -59,12 +59,12 @@ public final class TrustCalls implements ControlMethods.Subject {
         methods.write(ControlGrpc.getRotateUnlockKeyMethod(), request -> keys.rotateUnlockKey());
         methods.write(ControlGrpc.getRotateDataKeyMethod(), request -> keys.rotateDataKey());
         // A manager that serves the full Control API is already unlocked.
-        methods.answer(ControlGrpc.getUnlockManagerMethod(), request -> {
+        methods.unary(ControlGrpc.getUnlockManagerMethod(), request -> {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "swarm is not locked");
         });
-        methods.answer(ControlGrpc.getIssueClientCertificateMethod(),
+        methods.unary(ControlGrpc.getIssueClientCertificateMethod(),
                 request -> certificates.issue(request, decisions));
-        methods.answer(ControlGrpc.getRenewClientCertificateMethod(),
+        methods.unary(ControlGrpc.getRenewClientCertificateMethod(),
                 request -> certificates.renew(request, decisions));
         methods.write(ControlGrpc.getRevokeClientCertificateMethod(),
                 request -> new RevokeClientCertificate(request.getId()));

@@ -23,20 +23,20 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
             Decision<UpdateSwarmResponse> {
 
     /** The cluster object is written with every change of leader, so it has to stay small. */
-    private static final int SENT_SETTINGS_BYTES = 16 << 10;
+    private static final int MAX_SENT_SETTINGS_BYTES = 16 << 10;
 
     @Override
     public DecisionResult<UpdateSwarmResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
-        long version = EncryptionKeys.cluster(pending).getMeta().getVersion();
+        long version = EncryptionKeys.requireCluster(pending).getMeta().getVersion();
         if (update.hasVersion() && update.getVersion() != version) {
             throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence");
         }
         List<Mutation> mutations = new ArrayList<>();
         ClusterState state = pending;
         for (Decision<?> step : steps(pending)) {
-            List<Mutation> more = step.decide(state, nowMillis).mutations();
-            mutations.addAll(more);
-            state = NextState.of(state, more, nowMillis);
+            List<Mutation> stepMutations = step.decide(state, nowMillis).mutations();
+            mutations.addAll(stepMutations);
+            state = NextState.of(state, stepMutations, nowMillis);
         }
         return new DecisionResult<>(mutations, Optional.empty(),
                 UpdateSwarmResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
@@ -74,9 +74,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
 
     /** Writes the cluster even if the settings are the same, because a swarm's version rises with every update. */
     private DecisionResult<Boolean> storeSentSettings(ClusterState state) throws RejectedException {
-        RequestChecks.require(update.getSentSettingsBytes().size() <= SENT_SETTINGS_BYTES,
+        RequestChecks.require(update.getSentSettingsBytes().size() <= MAX_SENT_SETTINGS_BYTES,
                 "the swarm's labels and settings are larger than 16 KiB: use fewer or shorter labels");
-        Cluster.Builder cluster = EncryptionKeys.cluster(state).toBuilder().setSentSettings(update.getSentSettings());
+        Cluster.Builder cluster = EncryptionKeys.requireCluster(state).toBuilder().setSentSettings(update.getSentSettings());
         return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(), true);
     }
 }

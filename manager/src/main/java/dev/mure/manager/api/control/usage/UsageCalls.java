@@ -16,22 +16,22 @@ import java.util.List;
  * Control API handler for the resource usage of tasks. The state only determines which nodes to query, so it may be
  * stale and no leader is needed.
  */
-public final class UsageCalls implements ControlMethods.Subject {
+public final class UsageCalls implements ControlMethods.MethodGroup {
 
     /** Keeps a response below 4 MiB even with names of maximum length. */
-    private static final int MOST_TASKS = 10_000;
+    private static final int MAX_TASKS = 10_000;
 
     private final AppliedState state;
-    private final UsageQuery survey;
+    private final UsageQuery usageQuery;
 
-    public UsageCalls(AppliedState state, UsageQuery survey) {
+    public UsageCalls(AppliedState state, UsageQuery usageQuery) {
         this.state = state;
-        this.survey = survey;
+        this.usageQuery = usageQuery;
     }
 
     @Override
     public void addTo(ControlMethods methods) {
-        methods.answer(ControlGrpc.getGetUsageMethod(), request -> {
+        methods.unary(ControlGrpc.getGetUsageMethod(), request -> {
             try {
                 return usage(request);
             } catch (InterruptedException e) {
@@ -42,22 +42,22 @@ public final class UsageCalls implements ControlMethods.Subject {
 
     private GetUsageResponse usage(GetUsageRequest request) throws RejectedException, InterruptedException {
         if (request.getService().isEmpty() && request.getNode().isEmpty()) {
-            return survey.ofAll().sums();
+            return usageQuery.measureAll().totals();
         }
-        ClusterState now = state.current();
-        UsageReport report = survey.of(now, tasks(request, now));
-        return report.sums().toBuilder().addAllTasks(report.tasks().limit(MOST_TASKS).toList()).build();
+        ClusterState snapshot = state.current();
+        UsageReport report = usageQuery.measure(snapshot, selectTasks(request, snapshot));
+        return report.totals().toBuilder().addAllTasks(report.tasks().limit(MAX_TASKS).toList()).build();
     }
 
-    private static List<Task> tasks(GetUsageRequest request, ClusterState now) throws RejectedException {
+    private static List<Task> selectTasks(GetUsageRequest request, ClusterState snapshot) throws RejectedException {
         if (request.getNode().isEmpty()) {
-            return now.tasksOfService(ObjectLookup.service(now, request.getService()).getId());
+            return snapshot.tasksOfService(ObjectLookup.service(snapshot, request.getService()).getId());
         }
-        List<Task> there = now.tasksOnNode(ObjectLookup.node(now, request.getNode()).getId());
+        List<Task> onNode = snapshot.tasksOnNode(ObjectLookup.node(snapshot, request.getNode()).getId());
         if (request.getService().isEmpty()) {
-            return there;
+            return onNode;
         }
-        String serviceId = ObjectLookup.service(now, request.getService()).getId();
-        return there.stream().filter(task -> task.getServiceId().equals(serviceId)).toList();
+        String serviceId = ObjectLookup.service(snapshot, request.getService()).getId();
+        return onNode.stream().filter(task -> task.getServiceId().equals(serviceId)).toList();
     }
 }

@@ -38,22 +38,22 @@ import java.util.stream.Collectors;
 public final class UsageQuery {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration SHARED = Duration.ofSeconds(2);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(2);
     /** The first feature level at which agents respond to queries. */
-    private static final int ANSWERING = 4;
+    private static final int MIN_FEATURE_LEVEL = 4;
     private static final String TOO_OLD = "its agent is of a build that does not measure";
     private static final String NOT_CONNECTED = "its agent is not connected";
-    private static final String LATE = "its agent did not answer within " + TIMEOUT.toSeconds() + "s";
-    private static final AgentQuestion QUESTION =
+    private static final String TIMED_OUT = "its agent did not answer within " + TIMEOUT.toSeconds() + "s";
+    private static final AgentQuestion QUERY =
             AgentQuestion.newBuilder().setMeasureTasks(MeasureTasks.getDefaultInstance()).build();
 
-    private record Answer(TasksMeasured measured, Deadline shared) {}
+    private record CachedResponse(TasksMeasured measured, Deadline expiry) {}
 
     private final AppliedState state;
     private final AgentQueries agents;
     private final LongSupplier nanoTime;
     /** Running and recently completed queries by node id. Guarded by this. */
-    private final Map<String, Future<Answer>> asked = new HashMap<>();
+    private final Map<String, Future<CachedResponse>> queries = new HashMap<>();
 
     public UsageQuery(AppliedState state, AgentQueries agents, LongSupplier nanoTime) {
         this.state = state;
@@ -62,76 +62,76 @@ public final class UsageQuery {
     }
 
     /** Measures all tasks. */
-    public UsageReport ofAll() throws InterruptedException {
-        ClusterState now = state.current();
-        return of(now, now.tasks());
+    public UsageReport measureAll() throws InterruptedException {
+        ClusterState snapshot = state.current();
+        return measure(snapshot, snapshot.tasks());
     }
 
     /** Measures the given tasks; only their nodes are queried. */
-    UsageReport of(ClusterState now, Collection<Task> tasks) throws InterruptedException {
+    UsageReport measure(ClusterState snapshot, Collection<Task> tasks) throws InterruptedException {
         Map<String, List<Task>> byNode =
-                tasks.stream().filter(UsageQuery::hasProgram).collect(Collectors.groupingBy(Task::getNodeId));
-        List<Node> nodes = byNode.keySet().stream().map(now::node).flatMap(Optional::stream).toList();
-        Map<String, Future<Answer>> coming = ask(nodes.stream().filter(node -> obstacle(node).isEmpty()).toList());
-        Deadline end = Deadline.in(TIMEOUT);
-        List<UsageReport.Part> parts = new ArrayList<>();
+                tasks.stream().filter(UsageQuery::hasProcess).collect(Collectors.groupingBy(Task::getNodeId));
+        List<Node> nodes = byNode.keySet().stream().map(snapshot::node).flatMap(Optional::stream).toList();
+        Map<String, Future<CachedResponse>> responses = queryNodes(nodes.stream().filter(node -> skipReason(node).isEmpty()).toList());
+        Deadline deadline = Deadline.after(TIMEOUT);
+        List<UsageReport.NodeResult> parts = new ArrayList<>();
         for (Node node : nodes) {
-            Future<Answer> answer = coming.get(node.getId());
-            parts.add(new UsageReport.Part(node, byNode.getOrDefault(node.getId(), List.of()),
-                    answer == null ? nothing(obstacle(node).orElseThrow()) : await(answer, end)));
+            Future<CachedResponse> response = responses.get(node.getId());
+            parts.add(new UsageReport.NodeResult(node, byNode.getOrDefault(node.getId(), List.of()),
+                    response == null ? unmeasured(skipReason(node).orElseThrow()) : await(response, deadline)));
         }
-        return new UsageReport(now, parts);
+        return new UsageReport(snapshot, parts);
     }
 
     /** Includes starting tasks, because a task that is not healthy yet uses memory too. */
-    private static boolean hasProgram(Task task) {
-        return TaskStates.running(task) || task.getStatus().getState() == TaskState.TASK_STATE_STARTING;
+    private static boolean hasProcess(Task task) {
+        return TaskStates.isRunning(task) || task.getStatus().getState() == TaskState.TASK_STATE_STARTING;
     }
 
     /** Returns the reason why querying the node is pointless, if there is one. */
-    private static Optional<String> obstacle(Node node) {
+    private static Optional<String> skipReason(Node node) {
         if (node.getState() == NodeState.NODE_STATE_DOWN) {
             return Optional.of("it is down");
         }
-        return node.getDescription().getFeatureLevel() < ANSWERING ? Optional.of(TOO_OLD) : Optional.empty();
+        return node.getDescription().getFeatureLevel() < MIN_FEATURE_LEVEL ? Optional.of(TOO_OLD) : Optional.empty();
     }
 
-    private synchronized Map<String, Future<Answer>> ask(List<Node> nodes) {
-        asked.values().removeIf(answer -> answer.isDone()
-                && (answer.state() != Future.State.SUCCESS || answer.resultNow().shared().isOver()));
+    private synchronized Map<String, Future<CachedResponse>> queryNodes(List<Node> nodes) {
+        queries.values().removeIf(response -> response.isDone()
+                && (response.state() != Future.State.SUCCESS || response.resultNow().expiry().isExpired()));
         return nodes.stream()
-                .collect(Collectors.toMap(Node::getId, node -> asked.computeIfAbsent(node.getId(), this::begin)));
+                .collect(Collectors.toMap(Node::getId, node -> queries.computeIfAbsent(node.getId(), this::startQuery)));
     }
 
     /**
      * Runs the query on its own thread, because the caller that started it may leave while other callers still wait.
      */
-    private Future<Answer> begin(String nodeId) {
-        FutureTask<Answer> asking = new FutureTask<>(() -> new Answer(answerOf(nodeId), Deadline.in(SHARED, nanoTime)));
-        Thread.ofVirtual().name("usage-of-" + nodeId).start(asking);
-        return asking;
+    private Future<CachedResponse> startQuery(String nodeId) {
+        FutureTask<CachedResponse> query = new FutureTask<>(() -> new CachedResponse(queryNode(nodeId), Deadline.after(CACHE_TTL, nanoTime)));
+        Thread.ofVirtual().name("usage-of-" + nodeId).start(query);
+        return query;
     }
 
-    private TasksMeasured answerOf(String nodeId) throws InterruptedException {
+    private TasksMeasured queryNode(String nodeId) throws InterruptedException {
         try {
-            AgentAnswer answer = agents.ask(nodeId, QUESTION, TIMEOUT);
-            return answer.hasTasksMeasured() ? answer.getTasksMeasured() : nothing(TOO_OLD);
+            AgentAnswer response = agents.query(nodeId, QUERY, TIMEOUT);
+            return response.hasTasksMeasured() ? response.getTasksMeasured() : unmeasured(TOO_OLD);
         } catch (StatusException e) {
-            return nothing(e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED ? LATE : NOT_CONNECTED);
+            return unmeasured(e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED ? TIMED_OUT : NOT_CONNECTED);
         }
     }
 
-    private static TasksMeasured await(Future<Answer> answer, Deadline end) throws InterruptedException {
+    private static TasksMeasured await(Future<CachedResponse> response, Deadline deadline) throws InterruptedException {
         try {
-            return answer.get(end.left().toNanos(), TimeUnit.NANOSECONDS).measured();
+            return response.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS).measured();
         } catch (TimeoutException e) {
-            return nothing(LATE);
+            return unmeasured(TIMED_OUT);
         } catch (ExecutionException e) {
             throw new IllegalStateException("asking a node what its tasks use", e);
         }
     }
 
-    private static TasksMeasured nothing(String why) {
-        return TasksMeasured.newBuilder().setTrouble(why).build();
+    private static TasksMeasured unmeasured(String reason) {
+        return TasksMeasured.newBuilder().setTrouble(reason).build();
     }
 }

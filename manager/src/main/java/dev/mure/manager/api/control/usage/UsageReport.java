@@ -29,9 +29,9 @@ import java.util.stream.Stream;
 public final class UsageReport {
 
     /** One node's response, and the tasks that the node was queried for. */
-    record Part(Node node, List<Task> tasks, TasksMeasured said) {}
+    record NodeResult(Node node, List<Task> tasks, TasksMeasured reported) {}
 
-    private record Measured(Task task, Node node, TaskMeasure measure) {
+    private record MeasuredTask(Task task, Node node, TaskMeasure measure) {
 
         Usage usage() {
             return Usage.newBuilder()
@@ -43,42 +43,42 @@ public final class UsageReport {
     }
 
     private final ClusterState state;
-    private final List<Measured> measured = new ArrayList<>();
+    private final List<MeasuredTask> measured = new ArrayList<>();
     private final List<UnmeasuredNode> unmeasured = new ArrayList<>();
 
-    UsageReport(ClusterState state, List<Part> parts) {
+    UsageReport(ClusterState state, List<NodeResult> results) {
         this.state = state;
-        parts.stream().sorted(Comparator.comparing(part -> part.node().getName())).forEach(this::add);
+        results.stream().sorted(Comparator.comparing(result -> result.node().getName())).forEach(this::add);
     }
 
-    private void add(Part part) {
-        Map<String, TaskMeasure> said = part.said().getTasksList().stream()
+    private void add(NodeResult result) {
+        Map<String, TaskMeasure> reported = result.reported().getTasksList().stream()
                 .collect(Collectors.toMap(TaskMeasure::getTaskId, measure -> measure, (first, _) -> first));
         int missing = 0;
-        for (Task task : part.tasks()) {
-            TaskMeasure measure = said.get(task.getId());
+        for (Task task : result.tasks()) {
+            TaskMeasure measure = reported.get(task.getId());
             if (measure == null) {
                 missing++;
             } else {
-                measured.add(new Measured(task, part.node(), measure));
+                measured.add(new MeasuredTask(task, result.node(), measure));
             }
         }
         // If the node reported no problem, the missing tasks have only just started or exited.
-        if (missing > 0 && !part.said().getTrouble().isEmpty()) {
+        if (missing > 0 && !result.reported().getTrouble().isEmpty()) {
             unmeasured.add(UnmeasuredNode.newBuilder()
-                    .setNodeId(part.node().getId())
-                    .setNodeName(part.node().getName())
-                    .setReason(part.said().getTrouble())
+                    .setNodeId(result.node().getId())
+                    .setNodeName(result.node().getName())
+                    .setReason(result.reported().getTrouble())
                     .setTasks(missing)
                     .build());
         }
     }
 
     /** Returns the totals for the cluster, per service and per node, without the individual tasks. */
-    public GetUsageResponse sums() {
+    public GetUsageResponse totals() {
         return GetUsageResponse.newBuilder()
-                .setTotal(measured.stream().map(Measured::usage).reduce(Usage.getDefaultInstance(), UsageReport::plus))
-                .addAllServices(sumsBy(Task::getServiceId)
+                .setTotal(measured.stream().map(MeasuredTask::usage).reduce(Usage.getDefaultInstance(), UsageReport::plus))
+                .addAllServices(totalsBy(Task::getServiceId)
                         .map(sum -> ServiceUsage.newBuilder()
                                 .setServiceId(sum.getKey())
                                 .setServiceName(serviceName(sum.getKey()))
@@ -86,7 +86,7 @@ public final class UsageReport {
                                 .build())
                         .sorted(Comparator.comparing(ServiceUsage::getServiceName))
                         .toList())
-                .addAllNodes(sumsBy(Task::getNodeId)
+                .addAllNodes(totalsBy(Task::getNodeId)
                         .map(sum -> NodeUsage.newBuilder()
                                 .setNodeId(sum.getKey())
                                 .setNodeName(state.node(sum.getKey()).orElseThrow().getName())
@@ -101,33 +101,33 @@ public final class UsageReport {
     /** Returns the usage of each task, sorted by service and slot; the tasks of a global service are sorted by node. */
     public Stream<TaskUsage> tasks() {
         return measured.stream()
-                .sorted(Comparator.<Measured, String>comparing(each -> serviceName(each.task().getServiceId()))
-                        .thenComparingInt(each -> each.task().getSlot()))
-                .map(each -> TaskUsage.newBuilder()
-                        .setTaskId(each.task().getId())
-                        .setTaskName(SlotName.of(state, each.task()))
-                        .setServiceId(each.task().getServiceId())
-                        .setServiceName(serviceName(each.task().getServiceId()))
-                        .setNodeId(each.node().getId())
-                        .setNodeName(each.node().getName())
-                        .setUsage(each.usage())
-                        .setCpuNanos(each.measure().getCpuNanos())
+                .sorted(Comparator.<MeasuredTask, String>comparing(entry -> serviceName(entry.task().getServiceId()))
+                        .thenComparingInt(entry -> entry.task().getSlot()))
+                .map(entry -> TaskUsage.newBuilder()
+                        .setTaskId(entry.task().getId())
+                        .setTaskName(SlotName.of(state, entry.task()))
+                        .setServiceId(entry.task().getServiceId())
+                        .setServiceName(serviceName(entry.task().getServiceId()))
+                        .setNodeId(entry.node().getId())
+                        .setNodeName(entry.node().getName())
+                        .setUsage(entry.usage())
+                        .setCpuNanos(entry.measure().getCpuNanos())
                         .build());
     }
 
-    private Stream<Map.Entry<String, Usage>> sumsBy(Function<Task, String> key) {
+    private Stream<Map.Entry<String, Usage>> totalsBy(Function<Task, String> key) {
         return measured.stream()
-                .collect(Collectors.toMap(each -> key.apply(each.task()), Measured::usage, UsageReport::plus,
+                .collect(Collectors.toMap(entry -> key.apply(entry.task()), MeasuredTask::usage, UsageReport::plus,
                         TreeMap::new))
                 .entrySet()
                 .stream();
     }
 
-    private static Usage plus(Usage one, Usage other) {
+    private static Usage plus(Usage a, Usage b) {
         return Usage.newBuilder()
-                .setMemoryBytes(one.getMemoryBytes() + other.getMemoryBytes())
-                .setNanoCpus(one.getNanoCpus() + other.getNanoCpus())
-                .setTasks(one.getTasks() + other.getTasks())
+                .setMemoryBytes(a.getMemoryBytes() + b.getMemoryBytes())
+                .setNanoCpus(a.getNanoCpus() + b.getNanoCpus())
+                .setTasks(a.getTasks() + b.getTasks())
                 .build();
     }
 

@@ -26,34 +26,34 @@ public final class AppliedIndexFile implements AutoCloseable {
     private final RandomAccessFile file;
     private final String peerId;
     private TermIndex applied;
-    private TermIndex noted;
+    private TermIndex recorded;
     private boolean failed;
 
-    private AppliedIndexFile(RandomAccessFile file, String peerId, TermIndex noted) {
+    private AppliedIndexFile(RandomAccessFile file, String peerId, TermIndex recorded) {
         this.file = file;
         this.peerId = peerId;
-        this.noted = noted;
-        applied = noted;
+        this.recorded = recorded;
+        applied = recorded;
     }
 
     /** Opens a member's file, or creates it. */
     public static AppliedIndexFile open(RaftSettings settings, RaftIdentity identity) throws IOException {
-        Path path = in(settings);
-        TermIndex before = read(path, identity.peerId());
+        Path path = path(settings);
+        TermIndex stored = read(path, identity.peerId());
         RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
         // Allocate the space now, so that later writes succeed on a full disk.
-        file.write(encode(before, identity.peerId()));
-        return new AppliedIndexFile(file, identity.peerId(), before);
+        file.write(encode(stored, identity.peerId()));
+        return new AppliedIndexFile(file, identity.peerId(), stored);
     }
 
     /** Returns the file's path. */
-    public static Path in(RaftSettings settings) {
+    public static Path path(RaftSettings settings) {
         return settings.dataDir().resolve(FILE);
     }
 
     /** Returns the recorded entry; its index is -1 if there is none. */
-    public synchronized TermIndex noted() {
-        return noted;
+    public synchronized TermIndex recorded() {
+        return recorded;
     }
 
     /**
@@ -62,28 +62,28 @@ public final class AppliedIndexFile implements AutoCloseable {
      * @param flushIndex the log index up to which the log is on disk: a leader may apply an entry that its followers
      *     have flushed before it has flushed the entry itself
      */
-    public synchronized void applied(TermIndex entry, long flushed) {
+    public synchronized void onApplied(TermIndex entry, long flushIndex) {
         applied = entry;
-        flushed(flushed);
+        onFlushed(flushIndex);
     }
 
     /** Called when the log is on disk up to the given index. */
-    public synchronized void flushed(long flushed) {
-        if (applied.getIndex() <= noted.getIndex() || applied.getIndex() > flushed || failed) {
+    public synchronized void onFlushed(long flushIndex) {
+        if (applied.getIndex() <= recorded.getIndex() || applied.getIndex() > flushIndex || failed) {
             return;
         }
         try {
             file.seek(0);
             file.write(encode(applied, peerId));
-            noted = applied;
+            recorded = applied;
         } catch (IOException e) {
             failed = true;
             log.warn("How far the log was applied can't be noted any more: {}", e.toString());
         }
     }
 
-    private static byte[] encode(TermIndex mark, String peerId) {
-        ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(mark.getTerm()).putLong(mark.getIndex());
+    private static byte[] encode(TermIndex position, String peerId) {
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(position.getTerm()).putLong(position.getIndex());
         return bytes.putInt(checksum(bytes.array(), peerId)).array();
     }
 
@@ -101,8 +101,8 @@ public final class AppliedIndexFile implements AutoCloseable {
         if (bytes.length != BYTES || ByteBuffer.wrap(bytes).getInt(2 * Long.BYTES) != checksum(bytes, peerId)) {
             return TermIndex.INITIAL_VALUE;
         }
-        ByteBuffer mark = ByteBuffer.wrap(bytes);
-        return TermIndex.valueOf(mark.getLong(), mark.getLong());
+        ByteBuffer position = ByteBuffer.wrap(bytes);
+        return TermIndex.valueOf(position.getLong(), position.getLong());
     }
 
     @Override

@@ -21,27 +21,27 @@ public record DiskUsage(long logBytes, Optional<Snapshot> snapshot) {
      * @param bytes the file size
      * @param writtenAt wall time, for display
      */
-    public record Snapshot(long logIndex, long bytes, Instant written) {}
+    public record Snapshot(long logIndex, long bytes, Instant writtenAt) {}
 
     /** Measures the disk usage. Tolerates files that are created or deleted concurrently. */
-    public static DiskUsage look(Path logDirectory, Optional<SnapshotDirectory.Found> newest) throws IOException {
-        long log = 0;
+    public static DiskUsage measure(Path logDirectory, Optional<SnapshotDirectory.StoredSnapshot> newest) throws IOException {
+        long logBytes = 0;
         for (Path file : LogFiles.list(logDirectory)) {
-            log += bytes(file);
+            logBytes += sizeOrZero(file);
         }
-        return new DiskUsage(log, newest.flatMap(DiskUsage::look));
+        return new DiskUsage(logBytes, newest.flatMap(DiskUsage::measure));
     }
 
-    private static Optional<Snapshot> look(SnapshotDirectory.Found found) {
+    private static Optional<Snapshot> measure(SnapshotDirectory.StoredSnapshot snapshot) {
         try {
-            return Optional.of(new Snapshot(found.position().getIndex(), Files.size(found.file()),
-                    Files.getLastModifiedTime(found.file()).toInstant()));
+            return Optional.of(new Snapshot(snapshot.position().getIndex(), Files.size(snapshot.file()),
+                    Files.getLastModifiedTime(snapshot.file()).toInstant()));
         } catch (IOException e) {
             return Optional.empty();
         }
     }
 
-    private static long bytes(Path file) {
+    private static long sizeOrZero(Path file) {
         try {
             return Files.size(file);
         } catch (IOException e) {

@@ -19,7 +19,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  */
 public record EntryCodec(LogCipher cipher) {
 
-    private static final String ENTRY = "the log entry";
+    private static final String ENTRY_DESCRIPTION = "the log entry";
 
     public ByteString encode(Batch batch) {
         return UnsafeByteOperations.unsafeWrap(cipher.seal(Applier.FORMAT, batch.toByteArray()).toByteArray());
@@ -35,17 +35,17 @@ public record EntryCodec(LogCipher cipher) {
      */
     public Batch decode(ByteString bytes) throws InvalidProtocolBufferException, KeyMissingException, IntegrityException {
         Envelope envelope = Envelope.parseFrom(bytes.asReadOnlyByteBuffer());
-        requireKnown(envelope, ENTRY);
-        return Batch.parseFrom(cipher.open(envelope, ENTRY));
+        requireSupportedFormat(envelope, ENTRY_DESCRIPTION);
+        return Batch.parseFrom(cipher.open(envelope, ENTRY_DESCRIPTION));
     }
 
     /** Rejects an envelope with a missing or unsupported format. */
-    static void requireKnown(Envelope envelope, String what) throws InvalidProtocolBufferException {
+    static void requireSupportedFormat(Envelope envelope, String description) throws InvalidProtocolBufferException {
         if (envelope.getFormat() == 0) {
-            throw new InvalidProtocolBufferException(what + " has no format");
+            throw new InvalidProtocolBufferException(description + " has no format");
         }
         if (envelope.getFormat() != Applier.FORMAT) {
-            throw new UnsupportedEntryException(what + " has format " + envelope.getFormat()
+            throw new UnsupportedEntryException(description + " has format " + envelope.getFormat()
                     + ", this build reads format " + Applier.FORMAT
                     + ": install the version that the other managers run");
         }

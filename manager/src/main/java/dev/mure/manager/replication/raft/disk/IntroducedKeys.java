@@ -15,18 +15,18 @@ public final class IntroducedKeys {
 
     /** Returns the keys of the mutations that were applied, ignoring rejected transactions and skipped mutations. */
     public static List<DataKey> of(Batch batch, List<TransactionResult> results) {
-        List<DataKey> begun = new ArrayList<>();
+        List<DataKey> keys = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             if (results.get(i) instanceof TransactionResult.Applied(long index, List<Integer> skipped)) {
                 List<Mutation> mutations = batch.getTransactions(i).getMutationsList();
-                for (int at = 0; at < mutations.size(); at++) {
-                    if (mutations.get(at).hasBeginDataKey() && !skipped.contains(at)) {
-                        BeginDataKey key = mutations.get(at).getBeginDataKey();
-                        begun.add(DataKey.of(key.getId(), key.getKey().toByteArray()));
+                for (int position = 0; position < mutations.size(); position++) {
+                    if (mutations.get(position).hasBeginDataKey() && !skipped.contains(position)) {
+                        BeginDataKey key = mutations.get(position).getBeginDataKey();
+                        keys.add(DataKey.of(key.getId(), key.getKey().toByteArray()));
                     }
                 }
             }
         }
-        return begun;
+        return keys;
     }
 }

@@ -23,7 +23,7 @@ public final class LogCheck {
     private static final Logger log = LoggerFactory.getLogger(LogCheck.class);
 
     private final Path current;
-    private final long snapshot;
+    private final long snapshotIndex;
     private final TermIndex applied;
 
     /**
@@ -33,9 +33,9 @@ public final class LogCheck {
      * @param snapshotIndex the index of the latest snapshot; -1 if there is none
      * @param applied the last entry that this member is known to have flushed and applied
      */
-    public LogCheck(Path current, long snapshot, TermIndex applied) {
+    public LogCheck(Path current, long snapshotIndex, TermIndex applied) {
         this.current = current;
-        this.snapshot = snapshot;
+        this.snapshotIndex = snapshotIndex;
         this.applied = applied;
     }
 
@@ -46,21 +46,21 @@ public final class LogCheck {
      * @throws LogDamagedException if the log is corrupt or incomplete
      */
     public void run() throws IOException {
-        List<Segment> segments = withoutPurged(LogFiles.segments(current));
-        if (!segments.isEmpty() && segments.getFirst().first() > snapshot + 1) {
+        List<Segment> segments = finishPurge(LogFiles.segments(current));
+        if (!segments.isEmpty() && segments.getFirst().first() > snapshotIndex + 1) {
             // Ratis would wait forever for entries that are in neither the snapshot nor the log.
             throw new SnapshotDamagedException(current + " begins at log index " + segments.getFirst().first()
-                    + ", but the newest snapshot ends at " + snapshot + ": a snapshot is missing");
+                    + ", but the newest snapshot ends at " + snapshotIndex + ": a snapshot is missing");
         }
         for (Segment segment : segments.subList(0, Math.max(0, segments.size() - 1))) {
-            requireWhole(segment);
+            requireIntact(segment);
         }
         long lastTerm = -1;
-        long lastIndex = snapshot;
+        long lastIndex = snapshotIndex;
         if (!segments.isEmpty()) {
-            SegmentScan.Found newest = newest(segments.getLast());
-            lastTerm = newest.lastTerm();
-            lastIndex = Math.max(newest.lastIndex(), snapshot);
+            SegmentScan.Result lastScan = recoverLastSegment(segments.getLast());
+            lastTerm = lastScan.lastTerm();
+            lastIndex = Math.max(lastScan.lastIndex(), snapshotIndex);
         }
         if (lastIndex < applied.getIndex()) {
             throw new LogDamagedException(current + " ends at index " + lastIndex
@@ -73,36 +73,36 @@ public final class LogCheck {
      * Finishes an interrupted purge and returns the remaining segments. Ratis purges from the newest segment to the
      * oldest, so a crash leaves old segments before a gap.
      */
-    private List<Segment> withoutPurged(List<Segment> segments) throws IOException {
-        int kept = 0;
+    private List<Segment> finishPurge(List<Segment> segments) throws IOException {
+        int firstRetained = 0;
         for (int i = 1; i < segments.size(); i++) {
-            Segment before = segments.get(i - 1);
+            Segment previous = segments.get(i - 1);
             Segment segment = segments.get(i);
-            if (before.last().isEmpty() || segment.first() <= before.last().getAsLong()) {
-                throw new LogDamagedException(segment.file() + " does not follow on " + before.file());
+            if (previous.last().isEmpty() || segment.first() <= previous.last().getAsLong()) {
+                throw new LogDamagedException(segment.file() + " does not follow on " + previous.file());
             }
-            if (segment.first() > before.last().getAsLong() + 1) {
-                if (segment.first() > snapshot + 1) {
-                    throw new LogDamagedException("the file with the entries from " + (before.last().getAsLong() + 1)
+            if (segment.first() > previous.last().getAsLong() + 1) {
+                if (segment.first() > snapshotIndex + 1) {
+                    throw new LogDamagedException("the file with the entries from " + (previous.last().getAsLong() + 1)
                             + " to " + (segment.first() - 1) + " is missing in " + current);
                 }
-                kept = i;
+                firstRetained = i;
             }
         }
-        for (Segment purged : segments.subList(0, kept)) {
-            log.info("Deleting {}: the snapshot at {} holds what is in it", purged.file(), snapshot);
+        for (Segment purged : segments.subList(0, firstRetained)) {
+            log.info("Deleting {}: the snapshot at {} holds what is in it", purged.file(), snapshotIndex);
             Files.delete(purged.file());
         }
-        return segments.subList(kept, segments.size());
+        return segments.subList(firstRetained, segments.size());
     }
 
-    private static void requireWhole(Segment segment) throws IOException {
-        SegmentScan.Found found = SegmentScan.read(segment.file(), segment.first());
-        if (found.damage().isPresent()) {
-            throw damaged(segment, found.damage().get());
+    private static void requireIntact(Segment segment) throws IOException {
+        SegmentScan.Result scan = SegmentScan.read(segment.file(), segment.first());
+        if (scan.damage().isPresent()) {
+            throw damaged(segment, scan.damage().get());
         }
-        if (found.lastIndex() != segment.last().orElseThrow()) {
-            throw new LogDamagedException(segment.file() + " ends at index " + found.lastIndex());
+        if (scan.lastIndex() != segment.last().orElseThrow()) {
+            throw new LogDamagedException(segment.file() + " ends at index " + scan.lastIndex());
         }
     }
 
@@ -110,25 +110,25 @@ public final class LogCheck {
      * Scans the last segment and truncates a torn write. The last index in the file name is not checked, because an
      * interrupted truncation leaves the segment with its old name.
      */
-    private SegmentScan.Found newest(Segment segment) throws IOException {
-        SegmentScan.Found found = SegmentScan.read(segment.file(), segment.first());
-        Optional<SegmentScan.Damage> damage = found.damage();
+    private SegmentScan.Result recoverLastSegment(Segment segment) throws IOException {
+        SegmentScan.Result scan = SegmentScan.read(segment.file(), segment.first());
+        Optional<SegmentScan.Damage> damage = scan.damage();
         if (damage.isPresent()) {
-            if (!damage.get().torn() || found.lastIndex() < applied.getIndex()) {
+            if (!damage.get().torn() || scan.lastIndex() < applied.getIndex()) {
                 throw damaged(segment, damage.get());
             }
             log.warn("{}: {}. That write was cut short, and nobody was told that it was done: it is removed",
-                    segment.file(), damage.get().what());
-            cut(segment.file(), found.end());
+                    segment.file(), damage.get().description());
+            truncate(segment.file(), scan.end());
         }
-        return found;
+        return scan;
     }
 
     private static LogDamagedException damaged(Segment segment, SegmentScan.Damage damage) {
-        return new LogDamagedException(segment.file() + ": " + damage.what());
+        return new LogDamagedException(segment.file() + ": " + damage.description());
     }
 
-    private static void cut(Path file, long end) throws IOException {
+    private static void truncate(Path file, long end) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             channel.truncate(end);
             channel.force(true);

@@ -39,14 +39,14 @@ public final class LogFiles {
     public static List<Segment> segments(Path current) throws IOException {
         List<Path> files = DurableFiles.list(current);
         return files.stream()
-                .map(LogFiles::segment)
+                .map(LogFiles::parseSegment)
                 .flatMap(Optional::stream)
                 .filter(segment -> segment.last().isPresent() || !isEmpty(segment.file()))
                 .sorted(Comparator.comparingLong(Segment::first))
                 .toList();
     }
 
-    private static Optional<Segment> segment(Path file) {
+    private static Optional<Segment> parseSegment(Path file) {
         Matcher name = SEGMENT.matcher(String.valueOf(file.getFileName()));
         if (!name.matches()) {
             return Optional.empty();

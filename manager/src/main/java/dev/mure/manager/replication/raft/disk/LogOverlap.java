@@ -15,11 +15,11 @@ import org.apache.ratis.server.raftlog.RaftLog;
  */
 public final class LogOverlap {
 
-    private static final Duration POLL = Duration.ofMillis(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
     /** Far longer than a healthy disk needs, and shorter than the leader's response timeout. */
-    private static final Duration WRITING = Duration.ofSeconds(5);
+    private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
     /** The snapshot itself is one of the outstanding requests that Ratis counts. */
-    private static final int SNAPSHOT_ALONE = 1;
+    private static final int SNAPSHOT_REQUEST_ONLY = 1;
 
     private final RaftServer.Division member;
 
@@ -31,8 +31,8 @@ public final class LogOverlap {
      * Returns the reason why a snapshot cannot be installed now; empty if it can. Call with Ratis' lock held, so that
      * no further entries are accepted.
      */
-    public Optional<String> objectionTo(TermIndex snapshot) {
-        awaitWritten();
+    public Optional<String> findConflict(TermIndex snapshot) {
+        awaitPendingWrites();
         RaftLog log = member.getRaftLog();
         if (log.contains(snapshot)) {
             // A snapshot contains only committed entries. When the leader retries, Ratis responds that nothing is
@@ -46,14 +46,14 @@ public final class LogOverlap {
     }
 
     /** Waits for entries that were already accepted, which may not have reached the log or the disk yet. */
-    private void awaitWritten() {
-        Deadline deadline = Deadline.in(WRITING);
-        while (!isWritten() && !deadline.isOver()) {
-            Uninterruptibles.sleepUninterruptibly(POLL);
+    private void awaitPendingWrites() {
+        Deadline deadline = Deadline.after(WRITE_TIMEOUT);
+        while (!hasNoPendingWrites() && !deadline.isExpired()) {
+            Uninterruptibles.sleepUninterruptibly(POLL_INTERVAL);
         }
     }
 
-    private boolean isWritten() {
-        return member.getInfo().getRoleInfoProto().getFollowerInfo().getOutstandingOp() <= SNAPSHOT_ALONE;
+    private boolean hasNoPendingWrites() {
+        return member.getInfo().getRoleInfoProto().getFollowerInfo().getOutstandingOp() <= SNAPSHOT_REQUEST_ONLY;
     }
 }

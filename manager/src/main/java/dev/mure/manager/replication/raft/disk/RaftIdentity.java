@@ -25,10 +25,10 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
 
     private static final String FILE = DataDirectory.MANAGER_IDENTITY;
     /** Marker file, written before the log is created and deleted after the identity is written. */
-    private static final String FORMING = "raft-identity.forming";
+    private static final String CREATION_MARKER = "raft-identity.forming";
 
     /** Generates the identity of a new member. */
-    public static RaftIdentity fresh(String clusterId, UUID groupId, String nodeId) {
+    public static RaftIdentity generate(String clusterId, UUID groupId, String nodeId) {
         long incarnation = new SecureRandom().nextLong() & Long.MAX_VALUE;
         return new RaftIdentity(clusterId, groupId, nodeId + "-" + Long.toString(incarnation, 36));
     }
@@ -46,7 +46,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
                 return Optional.empty();
             }
             RaftIdentity identity = parse(file, Files.readString(file));
-            Path vote = VoteFile.in(identity.groupDir(settings).resolve("current"));
+            Path vote = VoteFile.path(identity.groupDir(settings).resolve("current"));
             if (!Files.exists(vote)) {
                 throw new RaftStartException(file + " says that this manager is " + identity.peerId() + ", but " + vote
                         + " is missing: bring " + settings.raftDir() + " back, or empty " + settings.dataDir()
@@ -59,7 +59,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     }
 
     /** True if a data directory belongs to a member. Read-only. */
-    public static boolean isIn(Path dataDir) {
+    public static boolean existsIn(Path dataDir) {
         return Files.exists(dataDir.resolve(FILE));
     }
 
@@ -76,8 +76,8 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
                 return Optional.empty();
             }
             RaftIdentity identity = parse(file, Files.readString(file));
-            return VotersFile.addressOf(identity.peerId(), VotersFile.in(dataDir),
-                    VotersFile.ofRatis(dataDir.resolve(RaftSettings.RAFT_DIR), identity));
+            return VotersFile.addressOf(identity.peerId(), VotersFile.path(dataDir),
+                    VotersFile.ratisPath(dataDir.resolve(RaftSettings.RAFT_DIR), identity));
         } catch (IOException e) {
             throw new RaftStartException("can't read " + file + ": " + e, e);
         }
@@ -88,7 +88,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
      * and is deleted.
      */
     private static void requireNoLog(RaftSettings settings) throws RaftStartException, IOException {
-        if (Files.exists(settings.dataDir().resolve(FORMING))) {
+        if (Files.exists(settings.dataDir().resolve(CREATION_MARKER))) {
             DurableFiles.deleteTree(settings.raftDir());
         } else if (!DurableFiles.list(settings.raftDir()).isEmpty()) {
             throw new RaftStartException(settings.raftDir() + " holds a log, but " + settings.dataDir().resolve(FILE)
@@ -100,11 +100,11 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
      * Marks the log as being created, so that the next start begins from scratch if the process dies before
      * {@link #commit}.
      */
-    public static void begin(RaftSettings settings) throws IOException {
+    public static void beginCreation(RaftSettings settings) throws IOException {
         Files.createDirectories(settings.dataDir());
-        DurableFiles.write(settings.dataDir().resolve(FORMING), new byte[0]);
-        for (Path former : List.of(AppliedIndexFile.in(settings), VotersFile.in(settings))) {
-            Files.deleteIfExists(former);
+        DurableFiles.write(settings.dataDir().resolve(CREATION_MARKER), new byte[0]);
+        for (Path stale : List.of(AppliedIndexFile.path(settings), VotersFile.path(settings))) {
+            Files.deleteIfExists(stale);
         }
         Files.createDirectories(settings.raftDir());
     }
@@ -121,7 +121,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
                 checksum=%s
                 """.formatted(clusterId, groupId, peerId, checksum());
         DurableFiles.write(settings.dataDir().resolve(FILE), content.getBytes(StandardCharsets.UTF_8));
-        Files.deleteIfExists(settings.dataDir().resolve(FORMING));
+        Files.deleteIfExists(settings.dataDir().resolve(CREATION_MARKER));
     }
 
     /**
@@ -130,15 +130,15 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
      *
      * @return the archive directory
      */
-    public Path retire(RaftSettings settings) throws IOException {
-        Path kept = settings.dataDir().resolve("raft-left-" + peerId);
-        DurableFiles.deleteTree(kept);
-        Files.createDirectories(kept);
+    public Path archive(RaftSettings settings) throws IOException {
+        Path archiveDir = settings.dataDir().resolve("raft-left-" + peerId);
+        DurableFiles.deleteTree(archiveDir);
+        Files.createDirectories(archiveDir);
         // Move the identity first: a log without one is not mistaken for a member.
-        Files.move(settings.dataDir().resolve(FILE), kept.resolve(FILE));
-        Files.move(settings.raftDir(), kept.resolve("raft"));
+        Files.move(settings.dataDir().resolve(FILE), archiveDir.resolve(FILE));
+        Files.move(settings.raftDir(), archiveDir.resolve("raft"));
         DurableFiles.force(settings.dataDir());
-        return kept;
+        return archiveDir;
     }
 
     /**
@@ -150,7 +150,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     public boolean isAdmitted(RaftSettings settings) throws RaftStartException {
         Path current = groupDir(settings).resolve("current");
         try {
-            return VoteFile.term(VoteFile.in(current)) > 0;
+            return VoteFile.readTerm(VoteFile.path(current)) > 0;
         } catch (LogDamagedException e) {
             return true;
         } catch (IOException e) {
@@ -159,8 +159,8 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     }
 
     /** Deletes a directory that {@link #archive} created. */
-    public static void delete(Path kept) throws IOException {
-        DurableFiles.deleteTree(kept);
+    public static void deleteArchive(Path archiveDir) throws IOException {
+        DurableFiles.deleteTree(archiveDir);
     }
 
     public Path groupDir(RaftSettings settings) {
@@ -171,15 +171,15 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(content));
-            RaftIdentity identity = new RaftIdentity(value(file, properties, "cluster"),
-                    UUID.fromString(value(file, properties, "group")),
-                    value(file, properties, "peer"));
+            RaftIdentity identity = new RaftIdentity(requiredProperty(file, properties, "cluster"),
+                    UUID.fromString(requiredProperty(file, properties, "group")),
+                    requiredProperty(file, properties, "peer"));
             if (!identity.checksum().equals(properties.getProperty("checksum", identity.checksum()))) {
-                throw new RaftStartException(file + " is damaged: its checksum is wrong; " + bringBack(file));
+                throw new RaftStartException(file + " is damaged: its checksum is wrong; " + remedy(file));
             }
             return identity;
         } catch (IllegalArgumentException e) {
-            throw new RaftStartException(file + " is damaged: " + e.getMessage() + "; " + bringBack(file), e);
+            throw new RaftStartException(file + " is damaged: " + e.getMessage() + "; " + remedy(file), e);
         }
     }
 
@@ -189,14 +189,14 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
         return Long.toHexString(crc.getValue());
     }
 
-    private static String bringBack(Path file) {
+    private static String remedy(Path file) {
         return "bring it back, or empty " + file.getParent() + " and join as a new manager";
     }
 
-    private static String value(Path file, Properties properties, String key) throws RaftStartException {
+    private static String requiredProperty(Path file, Properties properties, String key) throws RaftStartException {
         String value = properties.getProperty(key);
         if (value == null || value.isBlank()) {
-            throw new RaftStartException(file + " is damaged: no " + key + " in it; " + bringBack(file));
+            throw new RaftStartException(file + " is damaged: no " + key + " in it; " + remedy(file));
         }
         return value;
     }

@@ -24,20 +24,20 @@ public final class RatisProperties {
     /** Minimum number of entries per purge. A purge is cheap: just one message to the log writer. */
     private static final int PURGE_GAP = 16;
 
-    private static final int SNAPSHOT_PART_BYTES = 64 << 10;
+    private static final int SNAPSHOT_CHUNK_BYTES = 64 << 10;
     /** Maximum number of snapshot chunks that a follower has not acknowledged yet: 32 MB. */
-    private static final int SNAPSHOT_PARTS_ON_THEIR_WAY = 512;
+    private static final int MAX_SNAPSHOT_CHUNKS_IN_FLIGHT = 512;
     /** A snapshot transfer is aborted after this long without a response. */
-    private static final Duration SNAPSHOT_ANSWER = Duration.ofSeconds(24);
+    private static final Duration SNAPSHOT_RESPONSE_TIMEOUT = Duration.ofSeconds(24);
 
     private RatisProperties() {}
 
     public static RaftProperties of(RaftSettings settings) {
         RaftProperties properties = new RaftProperties();
-        storage(settings, properties);
-        timeouts(settings, properties);
-        log(settings, properties);
-        limits(properties);
+        configureStorage(settings, properties);
+        configureTimeouts(settings, properties);
+        configureLog(settings, properties);
+        configureLimits(properties);
         if (!settings.bindHost().isEmpty()) {
             GrpcConfigKeys.Server.setHost(properties, settings.bindHost());
         }
@@ -46,12 +46,12 @@ public final class RatisProperties {
     }
 
     /** The defaults are under the system's temporary directory. */
-    private static void storage(RaftSettings settings, RaftProperties properties) {
+    private static void configureStorage(RaftSettings settings, RaftProperties properties) {
         RaftServerConfigKeys.setStorageDir(properties, List.of(settings.raftDir().toFile()));
         RaftServerConfigKeys.setRemovedGroupsDir(properties, settings.dataDir().resolve("raft-removed").toFile());
     }
 
-    private static void timeouts(RaftSettings settings, RaftProperties properties) {
+    private static void configureTimeouts(RaftSettings settings, RaftProperties properties) {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(settings.electionTimeoutMin()));
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(settings.electionTimeoutMax()));
         // With three members, the leader that lost its quorum may have the most up-to-date log, so let it campaign
@@ -65,16 +65,16 @@ public final class RatisProperties {
         RaftServerConfigKeys.Notification.setNoLeaderTimeout(properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
     }
 
-    private static void log(RaftSettings settings, RaftProperties properties) {
+    private static void configureLog(RaftSettings settings, RaftProperties properties) {
         // Metadata entries would double the entry count, to store a commit index that a new leader sends anyway.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
         // Otherwise one dead member prevents all others from purging their logs.
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
-        RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, settings.snapshots().keptEntries());
+        RaftServerConfigKeys.Log.setPurgePreservationLogNum(properties, settings.snapshots().trailingEntries());
         // Only whole segments are purged, and every term change starts a new segment.
-        long segment = Math.clamp(settings.snapshots().bytes(), MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
-        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segment));
-        RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf(segment / 8));
+        long segmentBytes = Math.clamp(settings.snapshots().bytes(), MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
+        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
+        RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf(segmentBytes / 8));
         RaftServerConfigKeys.Log.setPurgeGap(properties, PURGE_GAP);
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("32MB"));
@@ -92,7 +92,7 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,1000000000");
     }
 
-    private static void limits(RaftProperties properties) {
+    private static void configureLimits(RaftProperties properties) {
         // Far above LeaderTerm's limits, so that Ratis never has to reject a write.
         RaftServerConfigKeys.Write.setElementLimit(properties, 4 * LeaderTerm.MAX_IN_FLIGHT);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(2L * LeaderTerm.MAX_IN_FLIGHT_BYTES));
@@ -103,13 +103,13 @@ public final class RatisProperties {
         // No heartbeats are sent during a snapshot transfer, so each chunk must be delivered and acknowledged well
         // within an election timeout.
         RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(properties,
-                SizeInBytes.valueOf(SNAPSHOT_PART_BYTES));
+                SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
         // With a limit below a snapshot's chunk count, a transfer that starts while the follower is down blocks the
         // next one until the response timeout.
-        GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, SNAPSHOT_PARTS_ON_THEIR_WAY);
+        GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, MAX_SNAPSHOT_CHUNKS_IN_FLIGHT);
         // Ratis multiplies this timeout by the element limit.
         GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(properties,
-                millis(SNAPSHOT_ANSWER.dividedBy(SNAPSHOT_PARTS_ON_THEIR_WAY)));
+                millis(SNAPSHOT_RESPONSE_TIMEOUT.dividedBy(MAX_SNAPSHOT_CHUNKS_IN_FLIGHT)));
         GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf("8MB"));
     }
 

@@ -23,8 +23,8 @@ final class SegmentScan {
     /** The unit that a disk writes atomically. */
     private static final int SECTOR_BYTES = 512;
     private static final int MAX_LENGTH_BYTES = 5;
-    private static final int MORE = 0x80;
-    private static final int SEVEN_BITS = 0x7f;
+    private static final int CONTINUATION_BIT = 0x80;
+    private static final int PAYLOAD_BITS = 0x7f;
 
     /**
      * The corruption found after the last intact record.
@@ -33,7 +33,7 @@ final class SegmentScan {
      * @param torn true if it looks like a torn write: the file ends within the record, or a whole sector of the record
      *     was never written
      */
-    record Damage(String what, boolean torn) {}
+    record Damage(String description, boolean torn) {}
 
     /**
      * The readable part of a segment.
@@ -42,52 +42,52 @@ final class SegmentScan {
      * @param lastIndex the log index of that entry; the segment's first index minus one if there is none
      * @param end the offset after that entry
      */
-    record Found(long lastTerm, long lastIndex, int end, Optional<Damage> damage) {}
+    record Result(long lastTerm, long lastIndex, int end, Optional<Damage> damage) {}
 
     private final byte[] bytes;
     private int position = HEADER.length;
     private long lastTerm = -1;
     private long lastIndex;
 
-    private SegmentScan(byte[] bytes, long first) {
+    private SegmentScan(byte[] bytes, long firstIndex) {
         this.bytes = bytes;
-        lastIndex = first - 1;
+        lastIndex = firstIndex - 1;
     }
 
     /** Scans the whole file. */
-    static Found read(Path file, long first) throws IOException {
-        return new SegmentScan(Files.readAllBytes(file), first).scan();
+    static Result read(Path file, long firstIndex) throws IOException {
+        return new SegmentScan(Files.readAllBytes(file), firstIndex).scan();
     }
 
-    private Found scan() {
-        Optional<Damage> damage = header();
+    private Result scan() {
+        Optional<Damage> damage = readHeader();
         while (damage.isEmpty() && position < bytes.length && bytes[position] != 0) {
-            damage = record();
+            damage = readRecord();
         }
         if (damage.isEmpty() && !isZero(position, bytes.length)) {
             damage = damaged("there is no record of index " + (lastIndex + 1) + " before what follows",
                     Math.min(nextSector(position), bytes.length));
         }
-        return new Found(lastTerm, lastIndex, Math.min(position, bytes.length), damage);
+        return new Result(lastTerm, lastIndex, Math.min(position, bytes.length), damage);
     }
 
     /**
      * Checks the header. A torn header, which is a prefix of the real one followed only by zeros, counts as an empty
      * segment.
      */
-    private Optional<Damage> header() {
-        int same = Arrays.mismatch(Arrays.copyOf(bytes, HEADER.length), HEADER);
-        if (same < 0) {
+    private Optional<Damage> readHeader() {
+        int mismatch = Arrays.mismatch(Arrays.copyOf(bytes, HEADER.length), HEADER);
+        if (mismatch < 0) {
             return Optional.empty();
         }
-        if (isZero(same, bytes.length)) {
+        if (isZero(mismatch, bytes.length)) {
             position = bytes.length;
             return Optional.empty();
         }
         return Optional.of(new Damage("its header is damaged", false));
     }
 
-    private Optional<Damage> record() {
+    private Optional<Damage> readRecord() {
         int width = 0;
         long length = 0;
         boolean more = true;
@@ -96,9 +96,9 @@ final class SegmentScan {
                 return damaged("the file ends in the record of index " + (lastIndex + 1), bytes.length + 1L);
             }
             byte next = bytes[position + width];
-            length |= (long) (next & SEVEN_BITS) << (7 * width);
+            length |= (long) (next & PAYLOAD_BITS) << (7 * width);
             width++;
-            more = (next & MORE) != 0 && width < MAX_LENGTH_BYTES;
+            more = (next & CONTINUATION_BIT) != 0 && width < MAX_LENGTH_BYTES;
         }
         long end = position + width + length + Integer.BYTES;
         if (length > RatisProperties.MAX_ENTRY_BYTES
@@ -109,16 +109,16 @@ final class SegmentScan {
         if (end > bytes.length) {
             return damaged("the file ends in the record of index " + (lastIndex + 1), end);
         }
-        int checksumAt = (int) end - Integer.BYTES;
+        int checksumOffset = (int) end - Integer.BYTES;
         CRC32C crc = new CRC32C();
-        crc.update(bytes, position, checksumAt - position);
-        if (ByteBuffer.wrap(bytes).getInt(checksumAt) != (int) crc.getValue()) {
+        crc.update(bytes, position, checksumOffset - position);
+        if (ByteBuffer.wrap(bytes).getInt(checksumOffset) != (int) crc.getValue()) {
             return damaged("the checksum of the record of index " + (lastIndex + 1) + " is wrong", end);
         }
-        return entry(position + width, (int) length, (int) end);
+        return readEntry(position + width, (int) length, (int) end);
     }
 
-    private Optional<Damage> entry(int from, int length, int end) {
+    private Optional<Damage> readEntry(int from, int length, int end) {
         try {
             LogEntryProto entry = LogEntryProto.parseFrom(ByteString.copyFrom(bytes, from, length));
             if (entry.getIndex() != lastIndex + 1) {
@@ -138,12 +138,12 @@ final class SegmentScan {
      *
      * @param end the offset up to which the file should have been written
      */
-    private Optional<Damage> damaged(String what, long end) {
+    private Optional<Damage> damaged(String description, long end) {
         boolean torn = end > bytes.length;
         for (int sector = position; sector < end && !torn; sector = nextSector(sector)) {
             torn = isZero(sector, (int) Math.min(nextSector(sector), end));
         }
-        return Optional.of(new Damage(what, torn));
+        return Optional.of(new Damage(description, torn));
     }
 
     private static int nextSector(int offset) {

@@ -38,7 +38,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
     private static final Comparator<TermIndex> BY_INDEX = Comparator.comparingLong(TermIndex::getIndex);
 
     /** A snapshot file and its log position. */
-    public record Found(TermIndex position, Path file) {}
+    public record StoredSnapshot(TermIndex position, Path file) {}
 
     private final int retained;
     private final DataKeys keys;
@@ -71,16 +71,16 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /** Adopts the latest snapshot on disk, and deletes incomplete ones. */
-    public synchronized Optional<Found> rescan() throws IOException {
-        Optional<Found> newest = Optional.empty();
+    public synchronized Optional<StoredSnapshot> rescan() throws IOException {
+        Optional<StoredSnapshot> newest = Optional.empty();
         for (Path path : DurableFiles.list(dir())) {
             Optional<TermIndex> position = position(path);
-            if (position.isEmpty() ? path.toString().endsWith(".tmp") : isUnfinished(path)) {
+            if (position.isEmpty() ? path.toString().endsWith(".tmp") : isIncomplete(path)) {
                 Files.delete(path);
             } else if (position.isPresent()) {
-                Found found = new Found(position.get(), path);
-                newest = Stream.concat(newest.stream(), Stream.of(found))
-                        .max(Comparator.comparing(Found::position, BY_INDEX));
+                StoredSnapshot snapshot = new StoredSnapshot(position.get(), path);
+                newest = Stream.concat(newest.stream(), Stream.of(snapshot))
+                        .max(Comparator.comparing(StoredSnapshot::position, BY_INDEX));
             }
         }
         written = null;
@@ -88,8 +88,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return newest;
     }
 
-    private static boolean isUnfinished(Path snapshot) throws IOException {
-        return !Files.exists(md5File(snapshot)) && !SnapshotFile.isWhole(snapshot);
+    private static boolean isIncomplete(Path snapshot) throws IOException {
+        return !Files.exists(md5File(snapshot)) && !SnapshotFile.isIntact(snapshot);
     }
 
     /**
@@ -98,9 +98,9 @@ public final class SnapshotDirectory implements StateMachineStorage {
      */
     private static MD5Hash digest(Path snapshot) throws IOException {
         MD5Hash digest = MD5FileUtil.computeMd5ForFile(snapshot.toFile());
-        String beside =
+        String digestFile =
                 Files.exists(md5File(snapshot)) ? Files.readString(md5File(snapshot), StandardCharsets.ISO_8859_1) : "";
-        if (!beside.startsWith(digest + " ") && SnapshotFile.isWhole(snapshot)) {
+        if (!digestFile.startsWith(digest + " ") && SnapshotFile.isIntact(snapshot)) {
             log.warn("{} is missing or damaged and is made anew", md5File(snapshot));
             MD5FileUtil.saveMD5File(snapshot.toFile(), digest);
         }
@@ -113,20 +113,20 @@ public final class SnapshotDirectory implements StateMachineStorage {
      * @return true if the snapshot was published; false if the directory was replaced meanwhile
      */
     public boolean write(ClusterState state, TermIndex position) throws IOException {
-        int begun = generation();
-        Found target = new Found(position, dir().resolve("snapshot." + position.getTerm() + "_" + position.getIndex()));
+        int startGeneration = generation();
+        StoredSnapshot target = new StoredSnapshot(position, dir().resolve("snapshot." + position.getTerm() + "_" + position.getIndex()));
         Path temporary = target.file().resolveSibling(target.file().getFileName() + ".tmp");
         MD5Hash md5 = SnapshotFile.write(temporary, state, position, keys);
-        return publish(begun, temporary, target, md5);
+        return publish(startGeneration, temporary, target, md5);
     }
 
     /** Reads the state from a snapshot. */
-    public ClusterState read(Found snapshot) throws IOException {
+    public ClusterState read(StoredSnapshot snapshot) throws IOException {
         return SnapshotFile.read(snapshot.file(), snapshot.position(), keys);
     }
 
-    private synchronized boolean publish(int begun, Path temporary, Found target, MD5Hash md5) throws IOException {
-        if (generation != begun) {
+    private synchronized boolean publish(int startGeneration, Path temporary, StoredSnapshot target, MD5Hash md5) throws IOException {
+        if (generation != startGeneration) {
             Files.deleteIfExists(temporary);
             return false;
         }
@@ -145,7 +145,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
      * Discards snapshots that are being written, because the directory is about to be replaced. Waits for a publication
      * in progress.
      */
-    public synchronized void suspend() {
+    public synchronized void invalidatePendingWrites() {
         generation++;
     }
 
@@ -165,13 +165,13 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /** Returns the latest adopted snapshot. */
-    public Optional<Found> newest() {
-        return Optional.ofNullable(adopted).map(info -> new Found(info.getTermIndex(), info.getFile().getPath()));
+    public Optional<StoredSnapshot> newest() {
+        return Optional.ofNullable(adopted).map(info -> new StoredSnapshot(info.getTermIndex(), info.getFile().getPath()));
     }
 
     /** Returns the size of the latest adopted snapshot; 0 if there is none. */
     public long newestBytes() {
-        return newest().map(found -> found.file().toFile().length()).orElse(0L);
+        return newest().map(snapshot -> snapshot.file().toFile().length()).orElse(0L);
     }
 
     /** Retains the newest files; never deletes the adopted snapshot. */
@@ -182,7 +182,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
             return;
         }
         List<Path> old = DurableFiles.list(dir()).stream()
-                .filter(path -> position(path).filter(at -> at.getIndex() <= newest.getIndex()).isPresent())
+                .filter(path -> position(path).filter(termIndex -> termIndex.getIndex() <= newest.getIndex()).isPresent())
                 .sorted(Comparator.comparing((Path path) -> position(path).orElseThrow(), BY_INDEX).reversed())
                 .skip(retained)
                 .toList();
@@ -206,13 +206,13 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return dir;
     }
 
-    private static SingleFileSnapshotInfo info(Found found, MD5Hash md5) {
-        return new SingleFileSnapshotInfo(new FileInfo(found.file(), md5), found.position());
+    private static SingleFileSnapshotInfo info(StoredSnapshot snapshot, MD5Hash md5) {
+        return new SingleFileSnapshotInfo(new FileInfo(snapshot.file(), md5), snapshot.position());
     }
 
     private static Path md5File(Path file) {
-        File beside = MD5FileUtil.getDigestFileForFile(file.toFile());
-        return beside.toPath();
+        File digestFile = MD5FileUtil.getDigestFileForFile(file.toFile());
+        return digestFile.toPath();
     }
 
     /**
@@ -221,19 +221,19 @@ public final class SnapshotDirectory implements StateMachineStorage {
      *
      * @param incomingDir contains one subdirectory for each snapshot that the leader started to send
      */
-    public static Optional<TermIndex> arrived(Path arrivals) throws IOException {
-        Optional<TermIndex> whole = Optional.empty();
-        for (Path arrival : DurableFiles.list(arrivals)) {
-            Optional<TermIndex> end = DurableFiles.list(arrival).stream()
+    public static Optional<TermIndex> findReceived(Path incomingDir) throws IOException {
+        Optional<TermIndex> received = Optional.empty();
+        for (Path transferDir : DurableFiles.list(incomingDir)) {
+            Optional<TermIndex> position = DurableFiles.list(transferDir).stream()
                     .filter(file -> Files.exists(md5File(file)))
                     .flatMap(file -> position(file).stream())
                     .findFirst();
-            if (end.isEmpty()) {
-                DurableFiles.deleteTree(arrival);
+            if (position.isEmpty()) {
+                DurableFiles.deleteTree(transferDir);
             }
-            whole = whole.or(() -> end);
+            received = received.or(() -> position);
         }
-        return whole;
+        return received;
     }
 
     /** Parses the position from a snapshot's file name; empty for any other file. */

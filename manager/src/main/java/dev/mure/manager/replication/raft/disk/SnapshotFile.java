@@ -76,8 +76,8 @@ public final class SnapshotFile {
     private static SnapshotHeader header(ClusterState state, TermIndex position, DataKeys keys) {
         SnapshotHeader.Builder header =
                 state.snapshotHeader().setRaftTerm(position.getTerm()).setRaftIndex(position.getIndex());
-        int settled = state.cluster().map(cluster -> cluster.getEncryption().getSettledDataKeyId()).orElse(0);
-        SnapshotCipher.prepare(header, keys, settled);
+        int confirmedKeyId = state.cluster().map(cluster -> cluster.getEncryption().getSettledDataKeyId()).orElse(0);
+        SnapshotCipher.prepareHeader(header, keys, confirmedKeyId);
         return header.build();
     }
 
@@ -98,9 +98,9 @@ public final class SnapshotFile {
         }
     }
 
-    private static Optional<SnapshotCipher> cipher(SnapshotHeader header, byte[] bytes, KeyRing ring)
+    private static Optional<SnapshotCipher> cipher(SnapshotHeader header, byte[] headerBytes, KeyRing ring)
             throws KeyMissingException {
-        return header.getKeyId() == 0 ? Optional.empty() : Optional.of(SnapshotCipher.of(header, bytes, ring));
+        return header.getKeyId() == 0 ? Optional.empty() : Optional.of(SnapshotCipher.of(header, headerBytes, ring));
     }
 
     /**
@@ -116,24 +116,24 @@ public final class SnapshotFile {
         try (InputStream in = Files.newInputStream(file)) {
             CodedInputStream coded = CodedInputStream.newInstance(in, BUFFER_BYTES);
             coded.setSizeLimit(Integer.MAX_VALUE);
-            byte[] first = coded.readByteArray();
-            SnapshotHeader header = SnapshotHeader.parseFrom(first);
+            byte[] headerBytes = coded.readByteArray();
+            SnapshotHeader header = SnapshotHeader.parseFrom(headerBytes);
             if (header.getRaftTerm() != position.getTerm() || header.getRaftIndex() != position.getIndex()) {
                 throw new SnapshotDamagedException(file + " holds the state at " + header.getRaftTerm() + "_"
                         + header.getRaftIndex() + ", not what its name says");
             }
-            keys.add(SnapshotCipher.handedOn(header, keys.ring()));
+            keys.add(SnapshotCipher.unwrapKeys(header, keys.ring()));
             return ClusterState.restore(header,
-                    new Records(coded, header, cipher(header, first, keys.ring())));
+                    new RecordIterator(coded, header, cipher(header, headerBytes, keys.ring())));
         } catch (InvalidProtocolBufferException | IntegrityException e) {
             throw new SnapshotDamagedException(file + " is damaged: " + e.getMessage());
-        } catch (UnreadableRecord e) {
+        } catch (UnreadableRecordException e) {
             throw new SnapshotDamagedException(file + " is damaged: " + e.getMessage());
         }
     }
 
     /** True if the file's checksum is valid. */
-    static boolean isWhole(Path file) throws IOException {
+    static boolean isIntact(Path file) throws IOException {
         try {
             verifyChecksum(file);
             return true;
@@ -158,23 +158,23 @@ public final class SnapshotFile {
     }
 
     /** Reads records lazily, so that the whole file is never in memory. */
-    private static final class Records implements Iterator<SnapshotRecord> {
+    private static final class RecordIterator implements Iterator<SnapshotRecord> {
 
         private final CodedInputStream in;
         private final SnapshotHeader header;
         private final Optional<SnapshotCipher> cipher;
-        private long left;
+        private long remaining;
 
-        Records(CodedInputStream in, SnapshotHeader header, Optional<SnapshotCipher> cipher) {
+        RecordIterator(CodedInputStream in, SnapshotHeader header, Optional<SnapshotCipher> cipher) {
             this.in = in;
             this.header = header;
             this.cipher = cipher;
-            left = header.getRecords();
+            remaining = header.getRecords();
         }
 
         @Override
         public boolean hasNext() {
-            return left > 0;
+            return remaining > 0;
         }
 
         @Override
@@ -182,11 +182,11 @@ public final class SnapshotFile {
             if (!hasNext()) {
                 throw new NoSuchElementException();
             }
-            left--;
+            remaining--;
             try {
                 in.resetSizeCounter();
                 Envelope envelope = Envelope.parseFrom(in.readByteArray());
-                EntryCodec.requireKnown(envelope, "a record of the snapshot");
+                EntryCodec.requireSupportedFormat(envelope, "a record of the snapshot");
                 if (envelope.getKeyId() != header.getKeyId()) {
                     throw new IntegrityException("a record of the snapshot has another key than its header says");
                 }
@@ -194,17 +194,17 @@ public final class SnapshotFile {
                         ? cipher.get().open(envelope.getPayload())
                         : envelope.getPayload());
             } catch (IOException e) {
-                throw new UnreadableRecord(e);
+                throw new UnreadableRecordException(e);
             }
         }
     }
 
     /** Carries an {@link IOException} out of the iterator. */
-    private static final class UnreadableRecord extends RuntimeException {
+    private static final class UnreadableRecordException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
-        UnreadableRecord(IOException cause) {
+        UnreadableRecordException(IOException cause) {
             super(cause.getMessage(), cause);
         }
     }

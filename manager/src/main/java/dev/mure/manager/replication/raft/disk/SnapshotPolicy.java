@@ -16,7 +16,7 @@ import java.time.Duration;
  *     no snapshot
  * @param retained the number of snapshot files to retain
  */
-public record SnapshotPolicy(long entries, long bytes, Duration interval, long keptEntries, int retained) {
+public record SnapshotPolicy(long entries, long bytes, Duration interval, long trailingEntries, int retained) {
 
     /** Snapshots after 10,000 entries, 4 MiB or one hour; retains 5,000 entries and 3 files. */
     public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(10_000, 4L << 20, Duration.ofHours(1), 5_000, 3);
@@ -27,11 +27,11 @@ public record SnapshotPolicy(long entries, long bytes, Duration interval, long k
      */
     public static SnapshotPolicy ofEntries(long entries) {
         return new SnapshotPolicy(entries, Math.max(1, DEFAULT.bytes * entries / DEFAULT.entries), DEFAULT.interval,
-                DEFAULT.keptEntries * entries / DEFAULT.entries, DEFAULT.retained);
+                DEFAULT.trailingEntries * entries / DEFAULT.entries, DEFAULT.retained);
     }
 
     public SnapshotPolicy {
-        if (entries < 1 || bytes < 1 || interval.isNegative() || interval.isZero() || keptEntries < 0 || retained < 1) {
+        if (entries < 1 || bytes < 1 || interval.isNegative() || interval.isZero() || trailingEntries < 0 || retained < 1) {
             throw new IllegalArgumentException("snapshot limits must be positive");
         }
     }
@@ -44,8 +44,8 @@ public record SnapshotPolicy(long entries, long bytes, Duration interval, long k
      * @param elapsed the time since the previous snapshot
      * @param previousBytes the size of the previous snapshot; 0 if there is none
      */
-    public boolean isDue(long entries, long bytes, Duration since, long newestBytes) {
-        return entries >= this.entries || bytes >= Math.max(this.bytes, newestBytes / 4)
-                || since.compareTo(interval) >= 0;
+    public boolean isDue(long entries, long bytes, Duration elapsed, long previousBytes) {
+        return entries >= this.entries || bytes >= Math.max(this.bytes, previousBytes / 4)
+                || elapsed.compareTo(interval) >= 0;
     }
 }

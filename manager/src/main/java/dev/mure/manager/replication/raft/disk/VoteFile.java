@@ -13,7 +13,7 @@ public final class VoteFile {
     private VoteFile() {}
 
     /** Returns the file's path. */
-    public static Path in(Path current) {
+    public static Path path(Path current) {
         return current.resolve("raft-meta");
     }
 
@@ -23,16 +23,16 @@ public final class VoteFile {
      * @param minTerm a term that this member has definitely reached
      * @throws LogDamagedException if the file cannot be parsed, or holds an older term
      */
-    public static void requireTerm(Path current, long atLeast) throws IOException {
-        long term = term(in(current));
-        if (term < atLeast) {
-            throw new LogDamagedException(in(current) + " says term " + term + ", but this manager was in term "
-                    + atLeast);
+    public static void requireTerm(Path current, long minTerm) throws IOException {
+        long term = readTerm(path(current));
+        if (term < minTerm) {
+            throw new LogDamagedException(path(current) + " says term " + term + ", but this manager was in term "
+                    + minTerm);
         }
     }
 
     /** Returns the highest term that this member has seen; 0 if none. */
-    static long term(Path file) throws IOException {
+    static long readTerm(Path file) throws IOException {
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(Files.readString(file, StandardCharsets.UTF_8)));

@@ -31,20 +31,20 @@ public final class VotersFile {
     private VotersFile() {}
 
     /** Returns the path of the copy. */
-    public static Path in(RaftSettings settings) {
-        return in(settings.dataDir());
+    public static Path path(RaftSettings settings) {
+        return path(settings.dataDir());
     }
 
-    public static Path in(Path dataDir) {
+    public static Path path(Path dataDir) {
         return dataDir.resolve(FILE);
     }
 
     /** Returns the path of Ratis' own file. */
-    public static Path ofRatis(RaftSettings settings, RaftIdentity identity) {
-        return ofRatis(settings.raftDir(), identity);
+    public static Path ratisPath(RaftSettings settings, RaftIdentity identity) {
+        return ratisPath(settings.raftDir(), identity);
     }
 
-    public static Path ofRatis(Path raftDir, RaftIdentity identity) {
+    public static Path ratisPath(Path raftDir, RaftIdentity identity) {
         return raftDir.resolve(identity.groupId().toString()).resolve("current").resolve("raft-meta.conf");
     }
 
@@ -56,9 +56,9 @@ public final class VotersFile {
         ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + entry.length)
                 .putInt(checksum(entry, identity.peerId())).put(entry);
         try {
-            DurableFiles.write(in(settings), content.array());
+            DurableFiles.write(path(settings), content.array());
         } catch (IOException e) {
-            log.warn("{} can't be written: {}", in(settings), e.toString());
+            log.warn("{} can't be written: {}", path(settings), e.toString());
         }
     }
 
@@ -68,13 +68,13 @@ public final class VotersFile {
      * @throws LogDamagedException if Ratis' file is unreadable and there is no valid copy
      */
     public static void repair(RaftSettings settings, RaftIdentity identity) throws IOException {
-        Path file = ofRatis(settings, identity);
-        Optional<LogEntryProto> own = read(in(settings), identity.peerId());
-        Optional<LogEntryProto> theirs = parse(content(file));
-        if (own.isPresent() && theirs.filter(other -> isGood(other, own.get())).isEmpty()) {
-            log.warn("{} is damaged and is made anew from {}", file, in(settings));
-            DurableFiles.write(file, own.get().toByteArray());
-        } else if (theirs.isEmpty() && Files.exists(file)) {
+        Path file = ratisPath(settings, identity);
+        Optional<LogEntryProto> copy = read(path(settings), identity.peerId());
+        Optional<LogEntryProto> ratisEntry = parse(readIfExists(file));
+        if (copy.isPresent() && ratisEntry.filter(candidate -> isUpToDate(candidate, copy.get())).isEmpty()) {
+            log.warn("{} is damaged and is made anew from {}", file, path(settings));
+            DurableFiles.write(file, copy.get().toByteArray());
+        } else if (ratisEntry.isEmpty() && Files.exists(file)) {
             throw new LogDamagedException(file + " does not say who the members are");
         }
     }
@@ -83,7 +83,7 @@ public final class VotersFile {
      * Returns the members in Ratis' file; empty if this member has not been admitted yet. Call after {@link #repair}.
      */
     public static List<RaftPeer> members(RaftSettings settings, RaftIdentity identity) throws IOException {
-        return parse(content(ofRatis(settings, identity)))
+        return parse(readIfExists(ratisPath(settings, identity)))
                 .map(entry -> ProtoUtils.toRaftPeers(entry.getConfigurationEntry().getPeersList()))
                 .orElse(List.of());
     }
@@ -94,11 +94,11 @@ public final class VotersFile {
      * @param copy the path of the checksummed copy
      * @param ratisFile the path of Ratis' file
      */
-    static Optional<String> addressOf(String peerId, Path own, Path ofRatis) throws IOException {
-        Optional<LogEntryProto> ours = read(own, peerId);
-        Optional<LogEntryProto> theirs = parse(content(ofRatis))
-                .filter(entry -> ours.isEmpty() || isGood(entry, ours.get()));
-        return theirs.or(() -> ours).stream()
+    static Optional<String> addressOf(String peerId, Path copy, Path ratisFile) throws IOException {
+        Optional<LogEntryProto> copyEntry = read(copy, peerId);
+        Optional<LogEntryProto> ratisEntry = parse(readIfExists(ratisFile))
+                .filter(entry -> copyEntry.isEmpty() || isUpToDate(entry, copyEntry.get()));
+        return ratisEntry.or(() -> copyEntry).stream()
                 .flatMap(entry -> ProtoUtils.toRaftPeers(entry.getConfigurationEntry().getPeersList()).stream())
                 .filter(peer -> peer.getId().toString().equals(peerId))
                 .map(RaftPeer::getAddress)
@@ -106,12 +106,12 @@ public final class VotersFile {
     }
 
     /** Ratis writes its file first, so that file may be newer than the copy, but never older. */
-    private static boolean isGood(LogEntryProto theirs, LogEntryProto own) {
-        return theirs.getIndex() > own.getIndex() || theirs.equals(own);
+    private static boolean isUpToDate(LogEntryProto ratisEntry, LogEntryProto copy) {
+        return ratisEntry.getIndex() > copy.getIndex() || ratisEntry.equals(copy);
     }
 
     private static Optional<LogEntryProto> read(Path file, String peerId) throws IOException {
-        byte[] content = content(file);
+        byte[] content = readIfExists(file);
         if (content.length < Integer.BYTES) {
             return Optional.empty();
         }
@@ -120,7 +120,7 @@ public final class VotersFile {
     }
 
     /** Returns the file's content; empty if the file does not exist. */
-    private static byte[] content(Path file) throws IOException {
+    private static byte[] readIfExists(Path file) throws IOException {
         return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
     }
 

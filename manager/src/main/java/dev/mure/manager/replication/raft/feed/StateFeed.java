@@ -38,7 +38,7 @@ public final class StateFeed {
     private final LongSupplier nanoTime;
     private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition moved = lock.newCondition();
+    private final Condition advanced = lock.newCondition();
     private final AtomicInteger waiters = new AtomicInteger();
     private volatile Position position;
 
@@ -79,11 +79,11 @@ public final class StateFeed {
      * @param stateIndex as in {@link ClusterState#index()}
      */
     public ClusterState awaitIndex(long stateIndex, Duration timeout) throws TimeoutException, InterruptedException {
-        return await(at -> at.state.index(), stateIndex, timeout, "state index");
+        return await(current -> current.state.index(), stateIndex, timeout, "state index");
     }
 
     /** Waits for a state newer than {@code seen}, for at most a minute. */
-    public void awaitAfter(ClusterState seen) throws InterruptedException {
+    public void awaitNewerThan(ClusterState seen) throws InterruptedException {
         try {
             ClusterState _ = awaitIndex(seen.index() + 1, Duration.ofMinutes(1));
         } catch (TimeoutException e) {
@@ -106,8 +106,8 @@ public final class StateFeed {
      * @param name for diagnostics
      * @param filter selects the changes that wake the subscriber; runs on the apply thread, so it must be fast
      */
-    public Subscription subscribe(String name, Predicate<StateDelta> concern) {
-        Subscription subscription = new Subscription(name, concern, subscriptions::remove);
+    public Subscription subscribe(String name, Predicate<StateDelta> filter) {
+        Subscription subscription = new Subscription(name, filter, subscriptions::remove);
         subscriptions.add(subscription);
         return subscription;
     }
@@ -118,21 +118,21 @@ public final class StateFeed {
      * @param proposedLocally true if this member proposed the entry in the term in which it was applied, so that its
      *     clock reading is local
      */
-    public void applied(ClusterState state, StateDelta delta, long logIndex, boolean own) {
-        publish(anchored(state, logIndex, own));
+    public void onApplied(ClusterState state, StateDelta delta, long logIndex, boolean proposedLocally) {
+        publish(nextPosition(state, logIndex, proposedLocally));
         if (!delta.isEmpty()) {
             subscriptions.forEach(subscription -> subscription.offer(state, delta));
         }
     }
 
     /** Advances the log index past one of Ratis' internal entries. Called by the apply thread. */
-    public void passed(long logIndex) {
+    public void onInternalEntry(long logIndex) {
         Position before = position;
         publish(new Position(before.state, logIndex, before.anchorMillis, before.anchorNanos));
     }
 
     /** Publishes a state that was restored from a snapshot. */
-    public void restored(ClusterState state, long logIndex) {
+    public void onRestored(ClusterState state, long logIndex) {
         publish(new Position(state, logIndex, state.clockMillis(), nanoTime.getAsLong()));
         subscriptions.forEach(subscription -> subscription.offer(state, StateDelta.RESTORED));
     }
@@ -142,12 +142,12 @@ public final class StateFeed {
      * commit latency ago. Re-anchoring at every entry would slow the clock down under load, so the leader, which
      * produced the reading, keeps its own anchor.
      */
-    private Position anchored(ClusterState state, long logIndex, boolean own) {
+    private Position nextPosition(ClusterState state, long logIndex, boolean proposedLocally) {
         Position before = position;
         long nanos = nanoTime.getAsLong();
-        boolean keep =
-                state.clockMillis() == before.state.clockMillis() || (own && state.clockMillis() <= before.now(nanos));
-        return keep
+        boolean keepAnchor =
+                state.clockMillis() == before.state.clockMillis() || (proposedLocally && state.clockMillis() <= before.now(nanos));
+        return keepAnchor
                 ? new Position(state, logIndex, before.anchorMillis, before.anchorNanos)
                 : new Position(state, logIndex, state.clockMillis(), nanos);
     }
@@ -157,32 +157,32 @@ public final class StateFeed {
         if (waiters.get() > 0) {
             lock.lock();
             try {
-                moved.signalAll();
+                advanced.signalAll();
             } finally {
                 lock.unlock();
             }
         }
     }
 
-    private ClusterState await(ToLongFunction<Position> measure, long wanted, Duration timeout, String what)
+    private ClusterState await(ToLongFunction<Position> indexOf, long target, Duration timeout, String indexName)
             throws TimeoutException, InterruptedException {
-        Position at = position;
-        if (measure.applyAsLong(at) >= wanted) {
-            return at.state;
+        Position current = position;
+        if (indexOf.applyAsLong(current) >= target) {
+            return current.state;
         }
-        long left = timeout.toNanos();
+        long remainingNanos = timeout.toNanos();
         lock.lockInterruptibly();
         try {
             waiters.incrementAndGet();
-            for (at = position; measure.applyAsLong(at) < wanted; at = position) {
-                if (left <= 0) {
+            for (current = position; indexOf.applyAsLong(current) < target; current = position) {
+                if (remainingNanos <= 0) {
                     throw new TimeoutException(
-                            "this manager is at " + what + " " + measure.applyAsLong(at) + ", waited for "
-                                    + wanted);
+                            "this manager is at " + indexName + " " + indexOf.applyAsLong(current) + ", waited for "
+                                    + target);
                 }
-                left = moved.awaitNanos(left);
+                remainingNanos = advanced.awaitNanos(remainingNanos);
             }
-            return at.state;
+            return current.state;
         } finally {
             waiters.decrementAndGet();
             lock.unlock();

@@ -24,15 +24,15 @@ public final class Subscription implements AutoCloseable {
     static final int MAX_IDS = 20_000;
 
     private final String name;
-    private final Predicate<StateDelta> concern;
+    private final Predicate<StateDelta> filter;
     private final Consumer<Subscription> onClose;
     private final AtomicReference<@Nullable StateChange> pending = new AtomicReference<>();
-    private volatile @Nullable Thread taker;
+    private volatile @Nullable Thread consumer;
     private volatile boolean closed;
 
-    Subscription(String name, Predicate<StateDelta> concern, Consumer<Subscription> onClose) {
+    Subscription(String name, Predicate<StateDelta> filter, Consumer<Subscription> onClose) {
         this.name = name;
-        this.concern = concern;
+        this.filter = filter;
         this.onClose = onClose;
     }
 
@@ -43,7 +43,7 @@ public final class Subscription implements AutoCloseable {
      * @return empty if the subscription was closed
      */
     public Optional<StateChange> take() throws InterruptedException {
-        taker = Thread.currentThread();
+        consumer = Thread.currentThread();
         Optional<StateChange> change = poll();
         while (change.isEmpty() && !closed) {
             LockSupport.park(this);
@@ -58,11 +58,11 @@ public final class Subscription implements AutoCloseable {
      * @return empty on timeout, or if the subscription was closed
      */
     public Optional<StateChange> take(Duration timeout) throws InterruptedException {
-        Deadline deadline = Deadline.in(timeout);
-        taker = Thread.currentThread();
+        Deadline deadline = Deadline.after(timeout);
+        consumer = Thread.currentThread();
         Optional<StateChange> change = poll();
-        while (change.isEmpty() && !closed && !deadline.isOver()) {
-            LockSupport.parkNanos(this, deadline.left().toNanos());
+        while (change.isEmpty() && !closed && !deadline.isExpired()) {
+            LockSupport.parkNanos(this, deadline.remaining().toNanos());
             change = poll();
         }
         return change;
@@ -86,7 +86,7 @@ public final class Subscription implements AutoCloseable {
 
     /** Called only by the apply thread. Never blocks. */
     void offer(ClusterState state, StateDelta delta) {
-        if (!concern.test(delta)) {
+        if (!filter.test(delta)) {
             return;
         }
         StateChange waiting = pending.get();
@@ -107,11 +107,11 @@ public final class Subscription implements AutoCloseable {
     }
 
     private static int size(StateDelta delta) {
-        return delta.nodes().size() + delta.services().size() + delta.tasks().size() + delta.forgotten().size();
+        return delta.nodes().size() + delta.services().size() + delta.tasks().size() + delta.removedTasks().size();
     }
 
     private void wake() {
-        Thread waiting = taker;
+        Thread waiting = consumer;
         if (waiting != null) {
             LockSupport.unpark(waiting);
         }

@@ -12,22 +12,22 @@ import java.util.Optional;
  * @param silence the time since each follower's last response
  * @param timeAsLeader the time since the leader was elected
  */
-public record PeerResponses(String leader, Map<String, Duration> silence, Duration leading) {
+public record PeerResponses(String leader, Map<String, Duration> silence, Duration timeAsLeader) {
     public PeerResponses {
         silence = Map.copyOf(silence);
     }
 
     /** True if the member responded within the given time, or is the leader. */
-    public boolean from(String peerId, Duration within) {
+    public boolean isResponsive(String peerId, Duration within) {
         return peerId.equals(leader)
-                || Optional.ofNullable(silence.get(peerId)).filter(silent -> silent.compareTo(within) <= 0).isPresent();
+                || Optional.ofNullable(silence.get(peerId)).filter(elapsed -> elapsed.compareTo(within) <= 0).isPresent();
     }
 
     /**
      * True if the leader has been in office for the given time, so that a member that has not responded can be
      * considered unreachable.
      */
-    public boolean awaited(Duration timeout) {
-        return leading.compareTo(timeout) >= 0;
+    public boolean hasLedFor(Duration timeout) {
+        return timeAsLeader.compareTo(timeout) >= 0;
     }
 }

@@ -15,16 +15,16 @@ public final class RemovalRule {
      *
      * @param isResponsive tests a voter by its peer id
      */
-    public static Optional<String> obstacle(Voters voters, String leaving, Predicate<String> answers) {
-        List<String> others =
-                voters.current().stream().map(Voter::peerId).filter(peer -> !peer.equals(leaving)).toList();
-        if (others.isEmpty()) {
+    public static Optional<String> check(Voters voters, String peerId, Predicate<String> isResponsive) {
+        List<String> remaining =
+                voters.current().stream().map(Voter::peerId).filter(peer -> !peer.equals(peerId)).toList();
+        if (remaining.isEmpty()) {
             return Optional.of("attempting to demote the last manager of the swarm");
         }
-        long online = others.stream().filter(answers).count();
-        return online > others.size() / 2
+        long online = remaining.stream().filter(isResponsive).count();
+        return online > remaining.size() / 2
                 ? Optional.empty()
                 : Optional.of("can't remove member from the raft: this would result in a loss of quorum (" + online
-                        + " of the " + others.size() + " other managers " + (online == 1 ? "answers" : "answer") + ")");
+                        + " of the " + remaining.size() + " other managers " + (online == 1 ? "answers" : "answer") + ")");
     }
 }

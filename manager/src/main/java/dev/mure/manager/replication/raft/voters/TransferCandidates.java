@@ -18,16 +18,16 @@ public final class TransferCandidates {
      * @param commitIndexes each member's known commit index
      * @param maxSilence voters that have not responded for longer are omitted
      */
-    public static List<String> inOrder(Voters voters, PeerResponses answers, Map<String, Long> committed,
-            Duration answering) {
+    public static List<String> rank(Voters voters, PeerResponses responses, Map<String, Long> commitIndexes,
+            Duration maxSilence) {
         return voters.current()
                 .stream()
                 .map(Voter::peerId)
-                .filter(peer -> !peer.equals(answers.leader()))
-                .filter(peer -> answers.from(peer, answering))
-                .sorted(Comparator.<String, Long>comparing(peer -> committed.getOrDefault(peer, -1L))
+                .filter(peer -> !peer.equals(responses.leader()))
+                .filter(peer -> responses.isResponsive(peer, maxSilence))
+                .sorted(Comparator.<String, Long>comparing(peer -> commitIndexes.getOrDefault(peer, -1L))
                         .reversed()
-                        .thenComparing(answers.silence()::get)
+                        .thenComparing(responses.silence()::get)
                         .thenComparing(Comparator.naturalOrder()))
                 .toList();
     }

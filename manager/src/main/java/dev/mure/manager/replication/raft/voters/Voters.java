@@ -19,11 +19,11 @@ public record Voters(Set<Voter> current, Set<Voter> previous, long logIndex) {
     }
 
     /** True if the voters that satisfy the condition are a majority; during a change, of both sets. */
-    public boolean majority(Predicate<String> condition) {
-        return majority(current, condition) && (previous.isEmpty() || majority(previous, condition));
+    public boolean hasMajority(Predicate<String> condition) {
+        return hasMajority(current, condition) && (previous.isEmpty() || hasMajority(previous, condition));
     }
 
-    public boolean stable() {
+    public boolean isStable() {
         return previous.isEmpty();
     }
 
@@ -39,7 +39,7 @@ public record Voters(Set<Voter> current, Set<Voter> previous, long logIndex) {
         return Set.copyOf(byId.values());
     }
 
-    private static boolean majority(Set<Voter> voters, Predicate<String> condition) {
+    private static boolean hasMajority(Set<Voter> voters, Predicate<String> condition) {
         return voters.stream().filter(voter -> condition.test(voter.peerId())).count() > voters.size() / 2;
     }
 }

@@ -14,11 +14,11 @@ public final class DeserializationFilter implements ObjectInputFilter {
 
     static final long MAX_BYTES = 1 << 20;
     static final long MAX_REFERENCES = 20_000;
-    static final long MAX_ARRAY = 10_000;
+    static final long MAX_ARRAY_LENGTH = 10_000;
     static final long MAX_DEPTH = 50;
 
     /** Classes contained in a {@link Throwable} and in the exceptions that members send. */
-    private static final Set<String> PARTS = Set.of("java.lang.StackTraceElement", "java.lang.String",
+    private static final Set<String> ALLOWED_CLASSES = Set.of("java.lang.StackTraceElement", "java.lang.String",
             "java.lang.Number", "java.lang.Long", "java.lang.Integer", "java.lang.Boolean", "java.lang.Enum",
             "java.util.ArrayList", "java.util.Collections$EmptyList", "java.util.Collections$UnmodifiableList",
             "java.util.Collections$UnmodifiableRandomAccessList", "java.util.Collections$UnmodifiableCollection",
@@ -32,7 +32,7 @@ public final class DeserializationFilter implements ObjectInputFilter {
     }
 
     /** Installs the filter for the whole process, unless {@code jdk.serialFilter} was set at startup. */
-    public static void everywhere() {
+    public static void installGlobally() {
         if (ObjectInputFilter.Config.getSerialFilter() == null) {
             ObjectInputFilter.Config.setSerialFilter(filter());
         }
@@ -41,7 +41,7 @@ public final class DeserializationFilter implements ObjectInputFilter {
     @Override
     public Status checkInput(FilterInfo info) {
         if (info.streamBytes() > MAX_BYTES || info.references() > MAX_REFERENCES || info.depth() > MAX_DEPTH
-                || info.arrayLength() > MAX_ARRAY) {
+                || info.arrayLength() > MAX_ARRAY_LENGTH) {
             return Status.REJECTED;
         }
         Class<?> type = info.serialClass();
@@ -51,12 +51,12 @@ public final class DeserializationFilter implements ObjectInputFilter {
         while (type.isArray()) {
             type = type.getComponentType();
         }
-        return type.isPrimitive() || PARTS.contains(type.getName()) || isKnownException(type)
+        return type.isPrimitive() || ALLOWED_CLASSES.contains(type.getName()) || isAllowedException(type)
                 ? Status.ALLOWED
                 : Status.REJECTED;
     }
 
-    private static boolean isKnownException(Class<?> type) {
+    private static boolean isAllowedException(Class<?> type) {
         return Throwable.class.isAssignableFrom(type)
                 && (type.getName().startsWith("java.") || type.getName().startsWith("org.apache.ratis."));
     }

@@ -23,9 +23,9 @@ final class PeerLogAppender extends GrpcLogAppender {
 
     private final LatchedSignal signal = new LatchedSignal(this);
     /** The highest commit index that the follower has been sent and has recorded, or will record. */
-    private volatile long told = RaftLog.INVALID_LOG_INDEX;
+    private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
     /** The {@link System#nanoTime} of this appender's first request to the follower; empty before that. */
-    private volatile OptionalLong begun = OptionalLong.empty();
+    private volatile OptionalLong firstRequestNanos = OptionalLong.empty();
 
     PeerLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         super(server, leader, follower);
@@ -43,7 +43,7 @@ final class PeerLogAppender extends GrpcLogAppender {
      */
     @Override
     public void notifyLogAppender() {
-        if (isRunning() && (hasNews() || shouldSendAppendEntries())) {
+        if (isRunning() && (hasUnsentCommitIndex() || shouldSendAppendEntries())) {
             super.notifyLogAppender();
         }
     }
@@ -55,7 +55,7 @@ final class PeerLogAppender extends GrpcLogAppender {
      */
     @Override
     public long getHeartbeatWaitTimeMs() {
-        if (hasNews()) {
+        if (hasUnsentCommitIndex()) {
             return 0;
         }
         long wait = super.getHeartbeatWaitTimeMs();
@@ -69,20 +69,20 @@ final class PeerLogAppender extends GrpcLogAppender {
      */
     private long firstHeartbeatWaitTimeMs() {
         long period = getServer().properties().minRpcTimeoutMs() / 2;
-        OptionalLong since = begun;
-        if (since.isEmpty()) {
+        OptionalLong firstNanos = firstRequestNanos;
+        if (firstNanos.isEmpty()) {
             return hasAppendEntries() ? period : 0;
         }
-        return period - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - since.getAsLong());
+        return period - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - firstNanos.getAsLong());
     }
 
     /**
      * True if the follower should be sent a newer commit index now. A follower accepts a commit index only as far as it
      * has the log on disk, and a heartbeat carries none while an entry is in flight.
      */
-    private boolean hasNews() {
+    private boolean hasUnsentCommitIndex() {
         long committed = getRaftLog().getLastCommittedIndex();
-        return told < committed
+        return sentCommitIndex < committed
                 && getFollower().getCommitIndex() < committed
                 && getFollower().getMatchIndex() >= committed
                 && !hasPendingDataRequests()
@@ -96,12 +96,12 @@ final class PeerLogAppender extends GrpcLogAppender {
         AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
         if (request != null) {
             // A pure liveness heartbeat, sent while an entry is in flight, carries no commit index.
-            told = Math.max(told, request.getLeaderCommit());
-            if (begun.isEmpty()) {
-                begun = OptionalLong.of(System.nanoTime());
+            sentCommitIndex = Math.max(sentCommitIndex, request.getLeaderCommit());
+            if (firstRequestNanos.isEmpty()) {
+                firstRequestNanos = OptionalLong.of(System.nanoTime());
             }
         }
-        return request == null || knowsItself(request) ? request : request.toBuilder().setInitializing(true).build();
+        return request == null || hasOwnConfiguration(request) ? request : request.toBuilder().setInitializing(true).build();
     }
 
     /**
@@ -110,7 +110,7 @@ final class PeerLogAppender extends GrpcLogAppender {
      * more, it would start an election, find that it is not a member and close itself, and the leader would wait for
      * its vote forever.
      */
-    private boolean knowsItself(AppendEntriesRequestProto request) {
+    private boolean hasOwnConfiguration(AppendEntriesRequestProto request) {
         return getFollower().getMatchIndex() >= getServer().getRaftConf().getLogEntryIndex()
                 || request.getEntriesList().stream().anyMatch(LogEntryProto::hasConfigurationEntry);
     }
@@ -122,22 +122,22 @@ final class PeerLogAppender extends GrpcLogAppender {
      */
     @Override
     public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(String requestId, SnapshotInfo snapshot) {
-        Iterable<InstallSnapshotRequestProto> parts = super.newInstallSnapshotRequests(requestId, snapshot);
-        return () -> new Parts(parts.iterator());
+        Iterable<InstallSnapshotRequestProto> chunks = super.newInstallSnapshotRequests(requestId, snapshot);
+        return () -> new ChunkIterator(chunks.iterator());
     }
 
-    private record Parts(Iterator<InstallSnapshotRequestProto> parts) implements Iterator<InstallSnapshotRequestProto> {
+    private record ChunkIterator(Iterator<InstallSnapshotRequestProto> chunks) implements Iterator<InstallSnapshotRequestProto> {
 
         @Override
         public boolean hasNext() {
-            return parts.hasNext();
+            return chunks.hasNext();
         }
 
         @Override
         public InstallSnapshotRequestProto next() {
-            InstallSnapshotRequestProto part = parts.next();
-            boolean between = part.getSnapshotChunk().getRequestIndex() > 0 && !part.getSnapshotChunk().getDone();
-            return between ? part.toBuilder().clearLastRaftConfigurationLogEntryProto().build() : part;
+            InstallSnapshotRequestProto chunk = chunks.next();
+            boolean isMiddleChunk = chunk.getSnapshotChunk().getRequestIndex() > 0 && !chunk.getSnapshotChunk().getDone();
+            return isMiddleChunk ? chunk.toBuilder().clearLastRaftConfigurationLogEntryProto().build() : chunk;
         }
     }
 }

@@ -20,16 +20,16 @@ import org.apache.ratis.thirdparty.io.grpc.StatusOr;
 public final class PeerNameResolver extends NameResolverProvider {
 
     private static final String DNS = "dns";
-    private static final int ABOVE_THE_USUAL = 6;
+    private static final int PRIORITY_ABOVE_DEFAULT = 6;
 
-    private final NameResolverProvider usual;
+    private final NameResolverProvider delegate;
 
-    private PeerNameResolver(NameResolverProvider usual) {
-        this.usual = usual;
+    private PeerNameResolver(NameResolverProvider delegate) {
+        this.delegate = delegate;
     }
 
     /** Registers this resolver with Ratis' gRPC, for the whole process. */
-    public static void use() {
+    public static void register() {
         NameResolverRegistry registry = NameResolverRegistry.getDefaultRegistry();
         registry.register(new PeerNameResolver(registry.getProviderForScheme(DNS)));
     }
@@ -37,8 +37,8 @@ public final class PeerNameResolver extends NameResolverProvider {
     @Override
     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
         Optional<NodeAddress> address =
-                NodeAddress.parse(target.getPath().substring(1)).filter(known -> known.host().indexOf('_') >= 0);
-        return address.isPresent() ? new Lookup(address.get()) : usual.newNameResolver(target, args);
+                NodeAddress.parse(target.getPath().substring(1)).filter(parsed -> parsed.host().indexOf('_') >= 0);
+        return address.isPresent() ? new UnderscoreResolver(address.get()) : delegate.newNameResolver(target, args);
     }
 
     @Override
@@ -53,15 +53,15 @@ public final class PeerNameResolver extends NameResolverProvider {
 
     @Override
     protected int priority() {
-        return ABOVE_THE_USUAL;
+        return PRIORITY_ABOVE_DEFAULT;
     }
 
-    private static final class Lookup extends NameResolver {
+    private static final class UnderscoreResolver extends NameResolver {
 
         private final NodeAddress address;
         private Optional<Listener2> listener = Optional.empty();
 
-        Lookup(NodeAddress address) {
+        UnderscoreResolver(NodeAddress address) {
             this.address = address;
         }
 
@@ -71,25 +71,25 @@ public final class PeerNameResolver extends NameResolverProvider {
         }
 
         @Override
-        public void start(Listener2 asking) {
-            listener = Optional.of(asking);
+        public void start(Listener2 callback) {
+            listener = Optional.of(callback);
             refresh();
         }
 
         @Override
         public void refresh() {
-            listener.ifPresent(asking -> Thread.ofVirtual().name("look-up-" + address.host())
-                    .start(() -> answer(asking)));
+            listener.ifPresent(callback -> Thread.ofVirtual().name("look-up-" + address.host())
+                    .start(() -> resolve(callback)));
         }
 
-        private void answer(Listener2 asking) {
+        private void resolve(Listener2 callback) {
             try {
-                asking.onResult(ResolutionResult.newBuilder()
+                callback.onResult(ResolutionResult.newBuilder()
                         .setAddressesOrError(StatusOr.fromValue(
-                                List.of(new EquivalentAddressGroup(List.copyOf(address.lookUp())))))
+                                List.of(new EquivalentAddressGroup(List.copyOf(address.resolve())))))
                         .build());
             } catch (UnknownHostException e) {
-                asking.onError(Status.UNAVAILABLE.withDescription("unknown host " + address.host()).withCause(e));
+                callback.onError(Status.UNAVAILABLE.withDescription("unknown host " + address.host()).withCause(e));
             }
         }
 

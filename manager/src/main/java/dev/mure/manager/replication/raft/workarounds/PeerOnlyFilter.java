@@ -29,23 +29,23 @@ public final class PeerOnlyFilter implements GrpcServices.Customizer {
 
     private static final Status REMOVED = Status.PERMISSION_DENIED.withDescription("this member was removed");
 
-    private final Predicate<X509Certificate> removed;
+    private final Predicate<X509Certificate> isRemoved;
 
     /**
      * Creates the filter.
      *
      * @param isRemoved tests if a certificate belongs to a member that was removed from the cluster
      */
-    public PeerOnlyFilter(Predicate<X509Certificate> removed) {
-        this.removed = removed;
+    public PeerOnlyFilter(Predicate<X509Certificate> isRemoved) {
+        this.isRemoved = isRemoved;
     }
 
     /** True if a call to a peer failed because the peer reported that the caller was removed. */
-    public static boolean saysRemoved(Throwable failure) {
+    public static boolean isRemovedError(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof StatusRuntimeException answer
-                    && answer.getStatus().getCode() == REMOVED.getCode()
-                    && Objects.equals(answer.getStatus().getDescription(), REMOVED.getDescription())) {
+            if (cause instanceof StatusRuntimeException statusError
+                    && statusError.getStatus().getCode() == REMOVED.getCode()
+                    && Objects.equals(statusError.getStatus().getDescription(), REMOVED.getDescription())) {
                 return true;
             }
         }
@@ -54,29 +54,29 @@ public final class PeerOnlyFilter implements GrpcServices.Customizer {
 
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return builder.intercept(new Gate());
+        return builder.intercept(new Interceptor());
     }
 
-    private final class Gate implements ServerInterceptor {
+    private final class Interceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers,
                 ServerCallHandler<Q, A> next) {
             @Nullable String service = call.getMethodDescriptor().getServiceName();
             if (!RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {
-                return refuse(call, Status.PERMISSION_DENIED.withDescription("only members talk here"));
+                return reject(call, Status.PERMISSION_DENIED.withDescription("only members talk here"));
             }
-            return certificate(call).filter(removed).isPresent()
-                    ? refuse(call, REMOVED)
+            return peerCertificate(call).filter(isRemoved).isPresent()
+                    ? reject(call, REMOVED)
                     : next.startCall(call, headers);
         }
 
-        private static <Q, A> ServerCall.Listener<Q> refuse(ServerCall<Q, A> call, Status status) {
+        private static <Q, A> ServerCall.Listener<Q> reject(ServerCall<Q, A> call, Status status) {
             call.close(status, new Metadata());
             return new ServerCall.Listener<>() {};
         }
 
         /** Returns the peer certificate that the handshake accepted; empty without TLS. */
-        private static Optional<X509Certificate> certificate(ServerCall<?, ?> call) {
+        private static Optional<X509Certificate> peerCertificate(ServerCall<?, ?> call) {
             SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
             try {
                 return session == null

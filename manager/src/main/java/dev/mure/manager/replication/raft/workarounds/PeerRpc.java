@@ -19,17 +19,17 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 public final class PeerRpc implements RpcType {
 
     /** Configures a server to use this transport. */
-    public static void use(RaftProperties properties) {
+    public static void configure(RaftProperties properties) {
         RaftConfigKeys.Rpc.setType(properties, new PeerRpc());
     }
 
     /** True if a call failed without any response from the peer. */
-    public static boolean isUnanswered(Exception failure) {
-        return isUnconnected(failure) || code(failure) == Status.Code.DEADLINE_EXCEEDED;
+    public static boolean isNoResponse(Exception failure) {
+        return isConnectionFailure(failure) || code(failure) == Status.Code.DEADLINE_EXCEEDED;
     }
 
     /** True if a call failed because there was no connection. */
-    public static boolean isUnconnected(Exception failure) {
+    public static boolean isConnectionFailure(Exception failure) {
         return code(failure) == Status.Code.UNAVAILABLE;
     }
 

@@ -27,44 +27,44 @@ public final class RecipientCheck implements GrpcServices.Customizer {
 
     private final ByteString self;
     private final String peerId;
-    private final GrpcServices.Customizer others;
+    private final GrpcServices.Customizer delegate;
 
     /**
      * Creates the check.
      *
      * @param delegate further customization of the services
      */
-    public RecipientCheck(String peerId, GrpcServices.Customizer others) {
+    public RecipientCheck(String peerId, GrpcServices.Customizer delegate) {
         this.peerId = peerId;
-        this.others = others;
+        this.delegate = delegate;
         self = ByteString.copyFromUtf8(peerId);
     }
 
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return others.customize(builder, types).intercept(new Gate());
+        return delegate.customize(builder, types).intercept(new Interceptor());
     }
 
-    private final class Gate implements ServerInterceptor {
+    private final class Interceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers,
                 ServerCallHandler<Q, A> next) {
             return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-                private boolean refused;
+                private boolean rejected;
 
                 @Override
                 public void onMessage(Q message) {
-                    if (!refused && isForSelf(message)) {
+                    if (!rejected && isForSelf(message)) {
                         super.onMessage(message);
-                    } else if (!refused) {
-                        refused = true;
+                    } else if (!rejected) {
+                        rejected = true;
                         call.close(Status.NOT_FOUND.withDescription("this is " + peerId), new Metadata());
                     }
                 }
 
                 @Override
                 public void onHalfClose() {
-                    if (!refused) {
+                    if (!rejected) {
                         super.onHalfClose();
                     }
                 }

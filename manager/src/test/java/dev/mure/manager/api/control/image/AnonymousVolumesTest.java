@@ -54,7 +54,7 @@ class AnonymousVolumesTest {
         spec.getReplicatedBuilder().setReplicas(2);
         assertThat(AnonymousVolumes.onUpdate(spec.build(), IMAGE).getFirst())
                 .endsWith("--mount-add 'type=volume,source=db-data-{{.Task.Slot}},target=/lib/data'");
-        spec.setName("my_shop_db").addAllLabels(StackLabel.with(List.of(), "my_shop"));
+        spec.setName("my_shop_db").addAllLabels(StackLabel.withStack(List.of(), "my_shop"));
         assertThat(AnonymousVolumes.onUpdate(spec.build(), IMAGE).getFirst())
                 .endsWith("add \"db-data:/lib/data\" to the service's volumes and declare db-data under the top-level"
                         + " volumes, with name: \"my_shop_db-data-{{.Task.Slot}}\"");

@@ -74,7 +74,7 @@ class ArrivalTest {
 
     /** The nodes of the slots whose tasks are in that state. */
     private List<String> nodes(TaskState state) {
-        return Slot.existingOf(cluster.state(), ID).stream().flatMap(slot -> slot.wanted().stream())
+        return Slot.existingOf(cluster.state(), ID).stream().flatMap(slot -> slot.desiredTasks().stream())
                 .filter(task -> task.getStatus().getState() == state).map(Task::getNodeId).toList();
     }
 
@@ -165,7 +165,7 @@ class ArrivalTest {
         east.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.zone==east");
         AtomicInteger ids = new AtomicInteger();
         PlanImportResponse tried = new ImportDryRun(cluster.state(), cluster.now(), () -> "id" + ids.incrementAndGet())
-                .of(PlanImportRequest.newBuilder()
+                .run(PlanImportRequest.newBuilder()
                         .addNodes(UpdateNodeRequest.newBuilder().setNode("n1")
                                 .addAddLabels(Label.newBuilder().setKey("zone").setValue("east")))
                         .addServices(CreateServiceRequest.newBuilder().setSpec(east).setArrival(on("n1")))

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class OverviewTest {
 
     private static Overview at(Overview known, Scenario cluster) {
-        return known.at(cluster.state(), cluster.now(), new Overview.Managers("m1", "m1", ManagerObservations.ALL));
+        return known.advanceTo(cluster.state(), cluster.now(), new Overview.ManagerView("m1", "m1", ManagerObservations.HEALTHY));
     }
 
     private static Overview of(Scenario cluster) {
@@ -66,7 +66,7 @@ class OverviewTest {
         return cluster.commit(
                 Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId(name).setNumber(1)),
                 Mutation.newBuilder().setPutService(Service.newBuilder().setId(name).setName(name).setRevision(1)
-                        .addAllLabels(StackLabel.with(List.of(), "shop"))
+                        .addAllLabels(StackLabel.withStack(List.of(), "shop"))
                         .setReplicated(ReplicatedMode.newBuilder().setReplicas(1))));
     }
 

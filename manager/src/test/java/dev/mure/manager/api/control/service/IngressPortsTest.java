@@ -42,7 +42,7 @@ class IngressPortsTest {
     private <R> R decide(Decision<R> decision) throws RejectedException {
         var decided = decision.decide(state.current(), state.current().clockMillis());
         state.apply(decided.mutations().toArray(Mutation[]::new));
-        return decided.answer();
+        return decided.response();
     }
 
     /** @param ports {@code PUBLISHED:TARGET}, with a u behind it over UDP, with an h behind that on the task's node */

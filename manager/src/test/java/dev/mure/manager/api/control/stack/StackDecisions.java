@@ -31,7 +31,7 @@ public final class StackDecisions {
     /** Whether one of them is not as it is to be. */
     public static boolean isAnyUnderWay(ClusterState state) {
         return state.objects(KindCase.STACK).stream().map(NamedObject::getStack)
-                .anyMatch(stack -> stack.getRemoved() || StackStates.underWay(stack.getRollout()));
+                .anyMatch(stack -> stack.getRemoved() || StackStates.isInProgress(stack.getRollout()));
     }
 
     /** What is next for the first one that has something to do. */

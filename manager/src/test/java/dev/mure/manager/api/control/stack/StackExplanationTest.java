@@ -88,7 +88,7 @@ class StackExplanationTest {
 
     @Test
     void aStackFromDockersClientIsFoundByItsLabel() throws Exception {
-        create(SpecSamples.redis("blog_web", "crash:1").toBuilder().addAllLabels(StackLabel.with(List.of(), "blog")));
+        create(SpecSamples.redis("blog_web", "crash:1").toBuilder().addAllLabels(StackLabel.withStack(List.of(), "blog")));
         shop.pass(20);
 
         assertThat(explain("blog")).isNotEmpty().allMatch(found -> found.getName().startsWith("blog_web."));
@@ -101,6 +101,6 @@ class StackExplanationTest {
 
     private List<Explanation> explain(String subject) throws RejectedException {
         return SubjectLookup.find(shop.state(), subject)
-                .explain(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.ALL));
+                .explain(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY));
     }
 }

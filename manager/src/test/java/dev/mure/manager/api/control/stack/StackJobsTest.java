@@ -56,7 +56,7 @@ class StackJobsTest {
     }
 
     private void failRun() {
-        runs().stream().filter(TaskStates::running)
+        runs().stream().filter(TaskStates::isRunning)
                 .forEach(run -> shop.cluster.observe(run, TaskState.TASK_STATE_FAILED));
     }
 
@@ -77,9 +77,9 @@ class StackJobsTest {
 
         assertThat(shop.pass(900).view().getWarningsList()).singleElement().asString()
                 .contains("'mure service logs shop_migrate'");
-        assertThat(runs()).isEqualTo(runs).allMatch(TaskStates::ended).extracting(Task::getId)
+        assertThat(runs()).isEqualTo(runs).allMatch(TaskStates::isTerminal).extracting(Task::getId)
                 .contains(shop.view().getFailure().getTaskId());
-        assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.ALL).all())
+        assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY).all())
                 .singleElement().returns("shop_migrate.1", Explanation::getName)
                 .returns("not-restarted", Explanation::getCause)
                 .matches(found -> found.getDetailsList().contains("whole log: mure service logs shop_migrate"));

@@ -212,7 +212,7 @@ class StackRolloutTest {
         shop.service("db", "db:1").service("web", "web:1", port(0), "db").config("site", "one", "web").deployed();
         long index = shop.state().index();
 
-        StackSpec exported = new ExportedStack(shop.state(), "shop").answer().getStack();
+        StackSpec exported = new ExportedStack(shop.state(), "shop").export().getStack();
 
         assertThat(exported.getServices(1).getDependsOnList()).containsExactly("shop_db");
         assertThat(effects(shop.deploy(true, exported))).hasSize(3).allMatch(effect -> effect.endsWith("UNCHANGED"));
@@ -253,7 +253,7 @@ class StackRolloutTest {
     void whatBelongsToOthersIsNotChanged() throws Exception {
         shop.service("web", "web:1").config("site", "one", "web").deployed();
         StackSpec.Builder blog =
-                new ExportedStack(shop.state(), "shop").answer().getStack().toBuilder().setName("blog");
+                new ExportedStack(shop.state(), "shop").export().getStack().toBuilder().setName("blog");
 
         assertThatThrownBy(() -> shop.deploy(false, blog.build()))
                 .hasMessageStartingWith("service shop_web: exists and belongs to stack shop");

@@ -49,7 +49,7 @@ import java.util.stream.Collectors;
 final class StackScenario {
 
     final Scenario cluster =
-            Scenario.nodes(2).agentOfLevel("n1", FeatureLevel.OWN).agentOfLevel("n2", FeatureLevel.OWN);
+            Scenario.nodes(2).agentOfLevel("n1", FeatureLevel.CURRENT).agentOfLevel("n2", FeatureLevel.CURRENT);
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
     private final Map<String, ResolvedImage> images = new TreeMap<>();
@@ -177,7 +177,7 @@ final class StackScenario {
 
     /** The runs of a job end well. */
     StackScenario finish(String job) {
-        state().tasksOfService(stored(job).getId()).stream().filter(TaskStates::running).toList()
+        state().tasksOfService(stored(job).getId()).stream().filter(TaskStates::isRunning).toList()
                 .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_COMPLETE));
         return this;
     }
@@ -197,7 +197,7 @@ final class StackScenario {
     <R> R decide(Decision<R> decision) throws RejectedException {
         DecisionResult<R> decided = decision.decide(state(), cluster.now());
         commit(decided.mutations());
-        return decided.answer();
+        return decided.response();
     }
 
     private void commit(List<Mutation> mutations) {
@@ -255,7 +255,7 @@ final class StackScenario {
     private String images(Service service) {
         return state().tasksOfService(service.getId())
                 .stream()
-                .filter(task -> EffectiveTaskState.runs(state(), task) && EffectiveTaskState.holds(state(), task))
+                .filter(task -> EffectiveTaskState.isRunning(state(), task) && EffectiveTaskState.holdsSlot(state(), task))
                 .map(task -> state().revision(service.getId(), task.getRevision()).orElseThrow().getTask()
                         .getContainer().getImage())
                 .collect(Collectors.joining(","));

@@ -39,7 +39,7 @@ class StackSharedFilesTest {
     /** The content that each running task of a service has. */
     private List<String> contents(String service) {
         String id = shop.stored(service).getId();
-        return shop.state().tasksOfService(id).stream().filter(TaskStates::running)
+        return shop.state().tasksOfService(id).stream().filter(TaskStates::isRunning)
                 .map(task -> shop.state().revision(id, task.getRevision()).orElseThrow().getTask().getContainer())
                 .map(container -> shop.state().object(container.getConfigs(0).getConfigId()).orElseThrow())
                 .map(config -> config.getConfig().getData().toStringUtf8())
@@ -79,7 +79,7 @@ class StackSharedFilesTest {
     @Test
     void aUserThatFailsRollsTheStackBack() throws Exception {
         shop.plain("user", "app:1", StackSharedFilesTest::withSite).pass(10).config("site", "two", "web").deploy();
-        shop.pass(1).state().tasksOfService(shop.stored("user").getId()).stream().filter(TaskStates::running)
+        shop.pass(1).state().tasksOfService(shop.stored("user").getId()).stream().filter(TaskStates::isRunning)
                 .forEach(task -> shop.cluster.observe(task, TaskState.TASK_STATE_FAILED));
 
         assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);

@@ -57,7 +57,7 @@ class ClientCertificatesTest {
         if (!decided.mutations().isEmpty()) {
             state.apply(decided.mutations().toArray(Mutation[]::new));
         }
-        return decided.answer();
+        return decided.response();
     }
 
     private IssueClientCertificate.Granted issue(IssueClientCertificateRequest.Builder request, String key,
@@ -75,7 +75,7 @@ class ClientCertificatesTest {
         IssueClientCertificate.Granted granted = issue(bob(), "key of bob", 0);
         assertThat(granted.holder()).isEqualTo(new dev.mure.trust.OperatorIdentity("bob",
                 dev.mure.trust.OperatorRole.READ_ONLY, CLUSTER));
-        assertThat(granted.valid()).isEqualTo(java.time.Duration.ofDays(1));
+        assertThat(granted.validity()).isEqualTo(java.time.Duration.ofDays(1));
         assertThat(noted()).singleElement().satisfies(one -> {
             assertThat(one.getName()).isEqualTo("bob");
             assertThat(one.getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_READ_ONLY);
@@ -87,7 +87,7 @@ class ClientCertificatesTest {
     @Test
     void answersARepeatedRequestWithTheRestOfTheTime() throws Exception {
         issue(bob(), "key of bob", 0);
-        assertThat(issue(bob(), "key of bob", DAY_MILLIS / 4).valid()).isEqualTo(java.time.Duration.ofHours(18));
+        assertThat(issue(bob(), "key of bob", DAY_MILLIS / 4).validity()).isEqualTo(java.time.Duration.ofHours(18));
         assertThat(noted()).hasSize(1);
         assertThatThrownBy(() -> issue(bob().setRole(OperatorRole.OPERATOR_ROLE_ADMIN), "key of bob", 0))
                 .isInstanceOf(RejectedException.class).hasMessageContaining("there is a certificate for it already");
@@ -107,7 +107,7 @@ class ClientCertificatesTest {
         Cluster cluster = state.current().cluster().orElseThrow();
         state.apply(Mutation.newBuilder()
                 .setPutCluster(cluster.toBuilder()
-                        .addAllClientCertificates(IntStream.range(0, IssueClientCertificate.MOST_AT_A_TIME)
+                        .addAllClientCertificates(IntStream.range(0, IssueClientCertificate.MAX_CERTIFICATES)
                                 .mapToObj(i -> ClientCertificate.newBuilder()
                                         .setKeyDigest(ByteString.copyFromUtf8("key" + i))
                                         .setForgetClockMillis(DAY_MILLIS)
@@ -166,11 +166,11 @@ class ClientCertificatesTest {
     void renewsOnceAThirdOfTheTimeIsOver() throws Exception {
         IssueClientCertificate.Granted first = issue(bob().setRenewable(true), "key", 0);
 
-        assertThat(renew("key", "bob", DAY_MILLIS / 4).valid()).hasHours(18);
+        assertThat(renew("key", "bob", DAY_MILLIS / 4).validity()).hasHours(18);
         assertThat(state.current().index()).isEqualTo(first.index());
 
         IssueClientCertificate.Granted second = renew("key", "bob", DAY_MILLIS / 3);
-        assertThat(second.valid()).hasDays(1);
+        assertThat(second.validity()).hasDays(1);
         assertThat(second.holder()).isEqualTo(first.holder());
         assertThat(renew("key", "bob", DAY_MILLIS / 3).index()).isEqualTo(second.index());
         assertThat(noted()).hasSize(1);
@@ -211,10 +211,10 @@ class ClientCertificatesTest {
         TestOperator dave = trust.operator("dave", dev.mure.trust.OperatorRole.ADMIN);
         ByteString digest = ByteString.copyFrom(
                 dev.mure.trust.Certificates.sha256(dave.certificate().getPublicKey().getEncoded()));
-        assertThat(ClientCertificates.revoked(state.current(), dave.certificate())).isFalse();
+        assertThat(ClientCertificates.isRevoked(state.current(), dave.certificate())).isFalse();
         decide(new IssueClientCertificate(bob().setName("dave").build(), digest, ALICE, NOW), 0);
-        assertThat(ClientCertificates.revoked(state.current(), dave.certificate())).isFalse();
+        assertThat(ClientCertificates.isRevoked(state.current(), dave.certificate())).isFalse();
         decide(new RevokeClientCertificate(ClientCertificates.id(digest)), 0);
-        assertThat(ClientCertificates.revoked(state.current(), dave.certificate())).isTrue();
+        assertThat(ClientCertificates.isRevoked(state.current(), dave.certificate())).isTrue();
     }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class EncryptionKeysTest {
 
-    private KeyRing ring = KeyRing.fresh("c", 1, new Random(1));
+    private KeyRing ring = KeyRing.generate("c", 1, new Random(1));
     private final EncryptionKeys keys = new EncryptionKeys(() -> ring, new Random(2));
     private ClusterState state = ClusterState.empty();
 
@@ -81,7 +81,7 @@ class EncryptionKeysTest {
         String unlockKey = keys.unlockKey(state).getUnlockKey();
         RotateDataKeyResponse answer = decide(keys.rotateDataKey());
         assertThat(answer.getDataKeyId()).isEqualTo(3);
-        ring = KeyRing.fresh("c", 9, new Random(3));
+        ring = KeyRing.generate("c", 9, new Random(3));
         assertThat(decide(keys.rotateDataKey()).getDataKeyId()).isEqualTo(10);
         assertThat(encryption().getDataKeyId()).isEqualTo(10);
         assertThat(keys.unlockKey(state).getUnlockKey()).isEqualTo(unlockKey);
@@ -104,7 +104,7 @@ class EncryptionKeysTest {
     private <R> R decide(Decision<R> decision) throws RejectedException {
         DecisionResult<R> decided = decision.decide(state, 0);
         apply(decided.mutations());
-        return decided.answer();
+        return decided.response();
     }
 
     private void apply(List<Mutation> mutations) {

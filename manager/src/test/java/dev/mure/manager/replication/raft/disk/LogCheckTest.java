@@ -102,7 +102,7 @@ class LogCheckTest {
         check(NO_SNAPSHOT, 9);
         byte[] left = Files.readAllBytes(file);
         assertThat(left).startsWith(whole).hasSizeLessThanOrEqualTo(torn.length);
-        SegmentScan.Found found = SegmentScan.read(file, 0);
+        SegmentScan.Result found = SegmentScan.read(file, 0);
         assertThat(found.damage()).isEmpty();
         assertThat(found.lastIndex()).isBetween(9L, 13L);
     }

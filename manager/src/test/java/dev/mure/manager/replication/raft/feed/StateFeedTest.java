@@ -42,7 +42,7 @@ class StateFeedTest {
     void timePassesWhileNothingIsApplied() {
         pass(Duration.ofSeconds(3));
         assertThat(feed.now()).isEqualTo(3_000);
-        feed.passed(1);
+        feed.onInternalEntry(1);
         pass(Duration.ofSeconds(2));
         assertThat(feed.now()).as("an entry without a clock does not set it back").isEqualTo(5_000);
     }
@@ -81,7 +81,7 @@ class StateFeedTest {
     void aRestoredStateSetsTheClock() {
         apply("a", 10_000, true);
         ClusterState other = Applier.apply(ClusterState.empty(), batch("b", 4_000), 1).state();
-        feed.restored(other, 17);
+        feed.onRestored(other, 17);
         assertThat(feed.now()).isEqualTo(4_000);
         assertThat(feed.logIndex()).isEqualTo(17);
         assertThat(feed.current()).isSameAs(other);
@@ -106,7 +106,7 @@ class StateFeedTest {
             for (int i = 0; i < waiting.size(); i++) {
                 assertThat(waiting.get(i).get(20, TimeUnit.SECONDS).index()).isGreaterThanOrEqualTo(i + 2);
             }
-            feed.passed(60);
+            feed.onInternalEntry(60);
             assertThat(log.get(20, TimeUnit.SECONDS).index()).isEqualTo(50);
         }
     }
@@ -142,7 +142,7 @@ class StateFeedTest {
     void aRestoreCoversEverything() throws Exception {
         try (Subscription subscription = feed.subscribe("test", _ -> true)) {
             apply("a", 1, false);
-            feed.restored(ClusterState.empty(), 5);
+            feed.onRestored(ClusterState.empty(), 5);
             apply("b", 1, false);
             assertThat(subscription.take(Duration.ZERO).orElseThrow().delta().restored()).isTrue();
         }
@@ -159,11 +159,11 @@ class StateFeedTest {
                 }
                 ApplyResult applied = Applier.apply(state, batch.build(), 0);
                 state = applied.state();
-                feed.applied(state, applied.delta(), i, false);
+                feed.onApplied(state, applied.delta(), i, false);
             }
-            feed.applied(state, StateDelta.NONE, 0, false);
+            feed.onApplied(state, StateDelta.NONE, 0, false);
             ApplyResult more = Applier.apply(state, TestCluster.put(0, "n", "x"), 0);
-            feed.applied(more.state(), more.delta(), 0, false);
+            feed.onApplied(more.state(), more.delta(), 0, false);
             assertThat(subscription.take(Duration.ZERO).orElseThrow().delta().restored()).isTrue();
         }
     }
@@ -195,7 +195,7 @@ class StateFeedTest {
             }
             for (int i = 1; i <= entries; i++) {
                 if (random.nextInt(100) == 0) {
-                    feed.restored(Applier.apply(feed.current(), batch("n" + random.nextInt(20), i), 1).state(),
+                    feed.onRestored(Applier.apply(feed.current(), batch("n" + random.nextInt(20), i), 1).state(),
                             ++logIndex);
                 } else {
                     apply("n" + random.nextInt(20), i, false);
@@ -253,7 +253,7 @@ class StateFeedTest {
 
     private void apply(String nodeId, long clockMillis, boolean own) {
         ApplyResult applied = Applier.apply(feed.current(), batch(nodeId, clockMillis), 1);
-        feed.applied(applied.state(), applied.delta(), ++logIndex, own);
+        feed.onApplied(applied.state(), applied.delta(), ++logIndex, own);
     }
 
     private static Batch batch(String nodeId, long clockMillis) {

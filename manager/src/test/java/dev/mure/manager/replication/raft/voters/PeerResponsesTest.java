@@ -13,16 +13,16 @@ class PeerResponsesTest {
     @Test
     void whoHadNoTimeToAnswerANewLeaderIsNotTakenForSilent() {
         Map<String, Duration> silence = Map.of("b", Duration.ofMillis(1_010));
-        assertThat(new PeerResponses("a", silence, Duration.ofMillis(10)).awaited(SECOND)).isFalse();
-        assertThat(new PeerResponses("a", silence, SECOND).awaited(SECOND)).isTrue();
+        assertThat(new PeerResponses("a", silence, Duration.ofMillis(10)).hasLedFor(SECOND)).isFalse();
+        assertThat(new PeerResponses("a", silence, SECOND).hasLedFor(SECOND)).isTrue();
     }
 
     @Test
     void theLeaderAndWhoAnsweredInTimeCount() {
         PeerResponses answers = new PeerResponses("a", Map.of("b", SECOND, "c", SECOND.plusMillis(1)), Duration.ofHours(1));
-        assertThat(answers.from("a", SECOND)).isTrue();
-        assertThat(answers.from("b", SECOND)).isTrue();
-        assertThat(answers.from("c", SECOND)).isFalse();
-        assertThat(answers.from("d", SECOND)).as("who is no follower").isFalse();
+        assertThat(answers.isResponsive("a", SECOND)).isTrue();
+        assertThat(answers.isResponsive("b", SECOND)).isTrue();
+        assertThat(answers.isResponsive("c", SECOND)).isFalse();
+        assertThat(answers.isResponsive("d", SECOND)).as("who is no follower").isFalse();
     }
 }

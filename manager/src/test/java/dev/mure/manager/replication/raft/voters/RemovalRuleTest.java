@@ -36,7 +36,7 @@ class RemovalRuleTest {
 
     private static String obstacle(String voters, String answering, String leaving) {
         Set<Voter> all = letters(voters).map(peer -> new Voter(peer, "h:1")).collect(Collectors.toSet());
-        return RemovalRule.obstacle(new Voters(all, Set.of(), 1), leaving, answering::contains).orElse("");
+        return RemovalRule.check(new Voters(all, Set.of(), 1), leaving, answering::contains).orElse("");
     }
 
     private static Stream<String> letters(String word) {

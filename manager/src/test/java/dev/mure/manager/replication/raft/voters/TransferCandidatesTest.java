@@ -38,7 +38,7 @@ class TransferCandidatesTest {
                 .collect(Collectors.toMap(Map.Entry::getKey, entry -> Duration.ofMillis(entry.getValue())));
         PeerResponses answers = new PeerResponses("a", silence, Duration.ofHours(1));
 
-        assertThat(TransferCandidates.inOrder(voters, answers, committed, ANSWERING)).isEqualTo(expected);
+        assertThat(TransferCandidates.rank(voters, answers, committed, ANSWERING)).isEqualTo(expected);
     }
 
     private static Voter voter(String peerId) {

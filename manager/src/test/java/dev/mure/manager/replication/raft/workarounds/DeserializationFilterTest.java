@@ -63,7 +63,7 @@ class DeserializationFilterTest {
         IOException inside = new IOException("x");
         inside.addSuppressed(carrier);
         return Stream.of(new HashMap<>(), new PriorityQueue<>(), new BitSet(), carrier, inside, deep,
-                new long[(int) DeserializationFilter.MAX_ARRAY + 1], new Object[]{new HashMap<>()},
+                new long[(int) DeserializationFilter.MAX_ARRAY_LENGTH + 1], new Object[]{new HashMap<>()},
                 new ArrayList<>(List.of(new HashMap<>())), Thread.State.NEW);
     }
 
@@ -94,7 +94,7 @@ class DeserializationFilterTest {
         private Victim() {}
 
         public static void main(String[] args) {
-            DeserializationFilter.everywhere();
+            DeserializationFilter.installGlobally();
             Throwable fine = IOUtils.bytes2Object(
                     IOUtils.object2Bytes(new ServerNotReadyException("x")),
                     Throwable.class);

@@ -81,7 +81,7 @@ class PeerLogAppenderTest {
     @Test
     void aTermBeginsWithAnEntryNotWithAHeartbeat() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
-            assertThat(cluster.leader().handOver(TestCluster.TIMEOUT)).isTrue();
+            assertThat(cluster.leader().transferLeadership(TestCluster.TIMEOUT)).isTrue();
             applied(cluster, cluster.commitSurely("node", "by the next leader"));
             String leader = cluster.leader().peerId();
             for (RaftMember follower : cluster.followers()) {

@@ -11,30 +11,30 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Phaser;
 
 /** The program in the {@code web} images: serves HTTP, and completes requests in flight when it is asked to stop. */
-final class Web {
-    private Web() {}
+final class DemoWebServer {
+    private DemoWebServer() {}
 
     /**
      * @param arguments the response body
      */
     public static void main(String[] arguments) throws IOException {
-        byte[] answer = ("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + arguments[0] + "\n")
+        byte[] response = ("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + arguments[0] + "\n")
                 .getBytes(StandardCharsets.UTF_8);
-        ServerSocket door =
+        ServerSocket listener =
                 new ServerSocket(Integer.parseInt(System.getenv().getOrDefault("PORT", "0")), 50,
                         InetAddress.getLoopbackAddress());
-        Phaser underWay = new Phaser(1);
+        Phaser inFlight = new Phaser(1);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-            close(door);
-            underWay.arriveAndAwaitAdvance();
+            close(listener);
+            inFlight.arriveAndAwaitAdvance();
         }));
-        while (!door.isClosed()) {
+        while (!listener.isClosed()) {
             try {
-                Socket client = door.accept();
-                underWay.register();
-                Daemons.start("answer", () -> {
-                    answer(client, answer);
-                    underWay.arriveAndDeregister();
+                Socket client = listener.accept();
+                inFlight.register();
+                DaemonThreads.start("answer", () -> {
+                    respond(client, response);
+                    inFlight.arriveAndDeregister();
                 });
             } catch (SocketException e) {
                 // The shutdown hook closed the socket.
@@ -42,15 +42,15 @@ final class Web {
         }
     }
 
-    private static void close(ServerSocket door) {
+    private static void close(ServerSocket listener) {
         try {
-            door.close();
+            listener.close();
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private static void answer(Socket client, byte[] answer) {
+    private static void respond(Socket client, byte[] response) {
         try (client) {
             BufferedReader request =
                     new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.ISO_8859_1));
@@ -58,7 +58,7 @@ final class Web {
             while (line != null && !line.isEmpty()) {
                 line = request.readLine();
             }
-            client.getOutputStream().write(answer);
+            client.getOutputStream().write(response);
         } catch (IOException e) {
             // The client has disconnected.
         }

@@ -13,19 +13,19 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * A trust manager that authenticates a peer by its certificate alone, without host name verification: nodes are
  * identified by id, and their addresses change.
  */
-abstract class PeerTrust extends X509ExtendedTrustManager {
+abstract class PeerTrustManager extends X509ExtendedTrustManager {
 
     /** Authorizes a peer after its certificate chain has been verified. */
-    interface Rule {
+    interface PeerPolicy {
 
         /** Returns the reason to reject the peer; empty if the peer is allowed. */
-        Optional<String> objection(PeerIdentity peer);
+        Optional<String> rejectionReason(PeerIdentity peer);
     }
 
     /** Returns the trusted roots, one of which must anchor the peer's chain. */
     abstract List<RootCertificate> rootsFor(X509Certificate[] chain) throws CertificateException;
 
-    abstract Rule rule();
+    abstract PeerPolicy policy();
 
     /** True if the cluster has recorded the peer's key, in which case the certificate's validity period is ignored. */
     abstract boolean isKnown(X509Certificate peer);
@@ -35,13 +35,13 @@ abstract class PeerTrust extends X509ExtendedTrustManager {
             throw new CertificateException("the peer has no certificate");
         }
         Instant now = Instant.now();
-        Instant time = Certificates.isGood(chain[0], now) || !isKnown(chain[0])
+        Instant time = Certificates.isValidAt(chain[0], now) || !isKnown(chain[0])
                 ? now
                 : chain[0].getNotAfter().toInstant();
         TrustChain.verify(rootsFor(chain), time, chain);
-        Optional<String> objection = rule().objection(PeerIdentity.of(chain[0]));
-        if (objection.isPresent()) {
-            throw new CertificateException(objection.get());
+        Optional<String> rejectionReason = policy().rejectionReason(PeerIdentity.of(chain[0]));
+        if (rejectionReason.isPresent()) {
+            throw new CertificateException(rejectionReason.get());
         }
     }
 

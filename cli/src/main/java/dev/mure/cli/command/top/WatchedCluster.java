@@ -22,20 +22,20 @@ import java.util.stream.Stream;
  * @param clockMillis the state clock of the last message
  * @param staleness present if the manager has no leader
  */
-record ClusterPicture(ClusterSummary cluster, List<ServiceSummary> services, List<NodeSummary> nodes, long clockMillis,
+record WatchedCluster(ClusterSummary summary, List<ServiceSummary> services, List<NodeSummary> nodes, long clockMillis,
         Optional<Staleness> staleness) {
 
-    static final ClusterPicture NONE =
-            new ClusterPicture(ClusterSummary.getDefaultInstance(), List.of(), List.of(), 0, Optional.empty());
+    static final WatchedCluster EMPTY =
+            new WatchedCluster(ClusterSummary.getDefaultInstance(), List.of(), List.of(), 0, Optional.empty());
 
-    ClusterPicture with(WatchClusterResponse news) {
-        ClusterPicture old = news.getWhole() ? NONE : this;
-        return new ClusterPicture(news.hasCluster() ? news.getCluster() : old.cluster,
-                merged(old.services, news.getServicesList(), news.getRemovedServiceIdsList(), ServiceSummary::getId,
+    WatchedCluster apply(WatchClusterResponse update) {
+        WatchedCluster old = update.getWhole() ? EMPTY : this;
+        return new WatchedCluster(update.hasCluster() ? update.getCluster() : old.summary,
+                merge(old.services, update.getServicesList(), update.getRemovedServiceIdsList(), ServiceSummary::getId,
                         ServiceSummary::getName),
-                merged(old.nodes, news.getNodesList(), news.getRemovedNodeIdsList(), NodeSummary::getId,
+                merge(old.nodes, update.getNodesList(), update.getRemovedNodeIdsList(), NodeSummary::getId,
                         NodeSummary::getName),
-                news.getClockMillis(), news.getStale() ? Optional.of(news.getStaleness()) : Optional.empty());
+                update.getClockMillis(), update.getStale() ? Optional.of(update.getStaleness()) : Optional.empty());
     }
 
     Optional<ServiceSummary> service(String id) {
@@ -46,10 +46,10 @@ record ClusterPicture(ClusterSummary cluster, List<ServiceSummary> services, Lis
         return nodes.stream().filter(node -> node.getId().equals(id)).findAny();
     }
 
-    private static <T> List<T> merged(List<T> old, List<T> changed, List<String> removed, Function<T, String> id,
+    private static <T> List<T> merge(List<T> old, List<T> changed, List<String> removed, Function<T, String> id,
             Function<T, String> name) {
         Map<String, T> byId = new TreeMap<>();
-        Stream.concat(old.stream(), changed.stream()).forEach(each -> byId.put(id.apply(each), each));
+        Stream.concat(old.stream(), changed.stream()).forEach(item -> byId.put(id.apply(item), item));
         removed.forEach(byId::remove);
         return byId.values().stream().sorted(Comparator.comparing(name, NaturalOrder::compare)).toList();
     }

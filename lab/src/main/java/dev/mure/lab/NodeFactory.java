@@ -13,7 +13,7 @@ import java.util.Optional;
  * Creates the processes of a cluster's nodes. Holds the resources of each node (directory, host, distribution, disk,
  * clock) and derives the command lines from them.
  */
-final class Machines {
+final class NodeFactory {
 
     private final ClusterShape shape;
     private final AgentRuntime runtime;
@@ -23,10 +23,10 @@ final class Machines {
     private final Map<String, SmallDisk> disks = new HashMap<>();
     private final Map<String, SteppedClock> clocks = new HashMap<>();
     /** The distributions of nodes that no longer run the initial one. */
-    private final Map<String, Distribution> builds = new HashMap<>();
+    private final Map<String, Distribution> distributionOverrides = new HashMap<>();
     private Duration clockOffset = Duration.ZERO;
 
-    Machines(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
+    NodeFactory(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
             ClusterFolder directory) {
         this.shape = shape;
         this.runtime = runtime;
@@ -36,8 +36,8 @@ final class Machines {
     }
 
     /** Creates a manager without starting it. */
-    ManagerNode manager(String node, int grpcPort, int raftPort, List<String> flags, Map<String, String> variables,
-            String log) {
+    ManagerNode createManager(String node, int grpcPort, int raftPort, List<String> flags, Map<String, String> extraEnvironment,
+            String logName) {
         Path dataDir = directory.folder(node);
         if (shape.equipment().contains(Equipment.SMALL_DISK) && !disks.containsKey(node)) {
             disks.put(node, SmallDisk.mount(dataDir));
@@ -45,41 +45,41 @@ final class Machines {
         String address = network.host(node).address();
         network.serve(node, grpcPort);
         network.serve(node, raftPort);
-        List<String> all = new ArrayList<>(List.of("--advertise", address, "--grpc-port", Integer.toString(grpcPort),
+        List<String> allFlags = new ArrayList<>(List.of("--advertise", address, "--grpc-port", Integer.toString(grpcPort),
                 "--raft-port", Integer.toString(raftPort)));
-        all.addAll(shape.managerFlags());
-        all.addAll(flags);
-        return new ManagerNode(process("manager", node, all, variables, log), dataDir, address, grpcPort, raftPort);
+        allFlags.addAll(shape.managerFlags());
+        allFlags.addAll(flags);
+        return new ManagerNode(createProcess("manager", node, allFlags, extraEnvironment, logName), dataDir, address, grpcPort, raftPort);
     }
 
     /** Creates an agent without starting it. */
-    MureProcess agent(String node, List<String> flags, Map<String, String> variables) {
-        List<String> all = new ArrayList<>(runtime.flags(node, directory.folder("images")));
-        all.addAll(flags);
-        return process("agent", node, all, variables, node + "-agent");
+    MureProcess createAgent(String node, List<String> flags, Map<String, String> extraEnvironment) {
+        List<String> allFlags = new ArrayList<>(runtime.flags(node, directory.folder("images")));
+        allFlags.addAll(flags);
+        return createProcess("agent", node, allFlags, extraEnvironment, node + "-agent");
     }
 
-    private MureProcess process(String program, String node, List<String> flags, Map<String, String> variables,
-            String log) {
-        Distribution build = builds.getOrDefault(node, distribution);
+    private MureProcess createProcess(String program, String node, List<String> flags, Map<String, String> extraEnvironment,
+            String logName) {
+        Distribution nodeDistribution = distributionOverrides.getOrDefault(node, distribution);
         List<String> command = new ArrayList<>(network.host(node).launcher());
         if (shape.equipment().contains(Equipment.SESSION)) {
             command.add("setsid");
         }
-        command.addAll(List.of(build.launcher().toString(), program, "--data-dir", directory.folder(node).toString(),
+        command.addAll(List.of(nodeDistribution.launcher().toString(), program, "--data-dir", directory.folder(node).toString(),
                 "--name", node));
         command.addAll(flags);
-        Map<String, String> environment = new HashMap<>(build.environment());
+        Map<String, String> environment = new HashMap<>(nodeDistribution.environment());
         if (shape.equipment().contains(Equipment.CLOCK)) {
             environment.putAll(clock(node).environment());
         }
-        environment.putAll(variables);
-        return new MureProcess(node, command, environment, directory.folder("logs").resolve(log + ".log"), directory::start);
+        environment.putAll(extraEnvironment);
+        return new MureProcess(node, command, environment, directory.folder("logs").resolve(logName + ".log"), directory::start);
     }
 
     /** Sets the distribution for the node's processes that are created from now on. */
-    void install(String node, Distribution build) {
-        builds.put(node, build);
+    void install(String node, Distribution nodeDistribution) {
+        distributionOverrides.put(node, nodeDistribution);
     }
 
     SmallDisk disk(String manager) {
@@ -107,7 +107,7 @@ final class Machines {
     }
 
     /** Frees all disks and resets all clocks. */
-    void mend() {
+    void clearFaults() {
         disks.values().forEach(SmallDisk::free);
         if (!clocks.isEmpty()) {
             stepClocks(Duration.ZERO);

@@ -4,12 +4,12 @@ import dev.mure.cli.process.CommandException;
 import java.util.List;
 
 /** Thrown when a followed service stops short of the requested outcome. */
-public final class RolloutStoppedErrors extends CommandException {
+public final class RolloutStoppedException extends CommandException {
     private final List<String> details;
 
-    public RolloutStoppedErrors(ConvergenceResult.Stopped verdict) {
-        super(verdict.exitCode(), verdict.message());
-        this.details = verdict.details();
+    public RolloutStoppedException(ConvergenceResult.Stopped result) {
+        super(result.exitCode(), result.message());
+        this.details = result.details();
     }
 
     /** Returns the lines to print after the message; may be empty. */

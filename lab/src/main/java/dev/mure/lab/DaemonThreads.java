@@ -1,9 +1,9 @@
 package dev.mure.lab;
 
 /** Starts daemon threads, which do not keep the JVM alive. */
-final class Daemons {
+final class DaemonThreads {
 
-    private Daemons() {}
+    private DaemonThreads() {}
 
     static void start(String name, Runnable task) {
         Thread thread = new Thread(task, name);

@@ -7,11 +7,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Detects the CPU and memory capacity of this host. */
-final class MachineResources {
+final class HostResources {
 
     private static final Pattern MEM_TOTAL = Pattern.compile("(?m)^MemTotal:\\s+([0-9]+) kB$");
 
-    private MachineResources() {}
+    private HostResources() {}
 
     static long nanoCpus() {
         return Runtime.getRuntime().availableProcessors() * 1_000_000_000L;

@@ -1,8 +1,8 @@
 package dev.mure.cli.process;
 
 /** Thrown when the command line is invalid, before any request is sent. */
-public final class UsageErrors extends CommandException {
-    public UsageErrors(String message) {
+public final class CliUsageException extends CommandException {
+    public CliUsageException(String message) {
         super(ExitCode.WRONG_USAGE, message);
     }
 }

@@ -8,32 +8,32 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /** Encrypts the content of a manager's text files with the data keys; does not encrypt if there are no keys. */
-public final class SecretText implements SecretCipher {
+public final class SecretFileCipher implements SecretCipher {
 
     private static final String PURPOSE = "mure file";
     private static final int FORMAT = 1;
-    private static final String PEM = "-----BEGIN ";
+    private static final String PEM_PREFIX = "-----BEGIN ";
 
     private final LogCipher cipher;
 
-    public SecretText(DataKeys keys) {
+    public SecretFileCipher(DataKeys keys) {
         cipher = new LogCipher(keys, PURPOSE);
     }
 
     @Override
-    public String hide(String clear) {
-        Envelope sealed = cipher.seal(FORMAT, clear.getBytes(StandardCharsets.UTF_8));
+    public String encrypt(String plaintext) {
+        Envelope sealed = cipher.seal(FORMAT, plaintext.getBytes(StandardCharsets.UTF_8));
         return Base64.getEncoder().encodeToString(sealed.toByteArray()) + '\n';
     }
 
     /** Returns plain PEM, written by a version that predates encryption, unchanged. */
     @Override
-    public String reveal(String kept) throws IOException {
-        if (kept.startsWith(PEM)) {
-            return kept;
+    public String decrypt(String stored) throws IOException {
+        if (stored.startsWith(PEM_PREFIX)) {
+            return stored;
         }
         try {
-            Envelope sealed = Envelope.parseFrom(Base64.getDecoder().decode(kept.strip()));
+            Envelope sealed = Envelope.parseFrom(Base64.getDecoder().decode(stored.strip()));
             return cipher.open(sealed, "the file").toString(StandardCharsets.UTF_8);
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
             throw new IntegrityException("the file is no encrypted text");

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs a short-lived system command. */
-final class SystemProgram {
+final class ExternalCommand {
 
-    private static final long LIMIT_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
-    private SystemProgram() {}
+    private ExternalCommand() {}
 
     /** Runs the command and returns a one-line error message; empty on success. */
     static String run(String... command) throws IOException {
@@ -19,11 +19,11 @@ final class SystemProgram {
         builder.environment().put("LC_ALL", "C");
         Process process = builder.start();
         try (InputStream output = process.getInputStream()) {
-            String said = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip().replace('\n', ' ');
-            if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+            String message = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip().replace('\n', ' ');
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 return command[0] + " does not end";
             }
-            return process.exitValue() == 0 ? "" : said.isEmpty() ? command[0] + " failed" : said;
+            return process.exitValue() == 0 ? "" : message.isEmpty() ? command[0] + " failed" : message;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(command[0] + " was interrupted", e);

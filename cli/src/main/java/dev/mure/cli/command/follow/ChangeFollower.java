@@ -9,27 +9,27 @@ import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.cli.progress.LineDisplay;
 import dev.mure.cli.progress.ProgressDisplay;
 import dev.mure.cli.progress.ProgressSource;
-import dev.mure.cli.progress.RolloutStoppedErrors;
+import dev.mure.cli.progress.RolloutStoppedException;
 import dev.mure.cli.progress.ServiceFollower;
 import dev.mure.cli.progress.TerminalDisplay;
 import dev.mure.cli.progress.ServiceWatchSource;
 import dev.mure.v1.UpdateServiceResponse;
 
 /** Shows the progress of a service change until it completes, unless {@code --detach} is given. */
-public final class FollowOptions {
-    private FollowOptions() {}
+public final class ChangeFollower {
+    private ChangeFollower() {}
 
     /**
      * Follows a service whose spec was changed.
      *
      * @param name the service name as the user typed it
      */
-    public static ExitCode of(Invocation invocation, String name, UpdateServiceResponse updated) {
+    public static ExitCode follow(Invocation invocation, String name, UpdateServiceResponse updated) {
         ConvergenceGoal goal = switch (updated.getEffect()) {
             case NEW_REVISION, RESUMED -> new ConvergenceGoal.Updated(updated.getRevision());
             case SPEC_CHANGED, UNCHANGED, UNRECOGNIZED -> new ConvergenceGoal.Stable();
         };
-        return of(invocation, name, updated.getId(), updated.getIndex(), goal);
+        return follow(invocation, name, updated.getId(), updated.getIndex(), goal);
     }
 
     /**
@@ -39,24 +39,24 @@ public final class FollowOptions {
      * @param index the state index of the change
      * @param goal the condition to wait for
      */
-    public static ExitCode of(Invocation invocation, String name, String id, long index, ConvergenceGoal goal) {
+    public static ExitCode follow(Invocation invocation, String name, String id, long index, ConvergenceGoal goal) {
         Flags flags = invocation.flags();
         if (flags.isSet("--detach")) {
             return ExitCode.OK;
         }
         CliEnvironment environment = invocation.environment();
-        ProgressDisplay display = display(flags, environment);
-        return DetachNotice.show(environment, "mure service ps " + name, () -> {
+        ProgressDisplay display = createDisplay(flags, environment);
+        return DetachNotice.follow(environment, "mure service ps " + name, () -> {
             try (ProgressSource source = new ServiceWatchSource(invocation.client(), id, index, environment.time())) {
                 new ServiceFollower(source, new Convergence(name, goal), display, environment.time()).follow();
                 return ExitCode.OK;
-            } catch (RolloutStoppedErrors e) {
+            } catch (RolloutStoppedException e) {
                 return report(environment, e);
             }
         });
     }
 
-    private static ExitCode report(CliEnvironment environment, RolloutStoppedErrors e) {
+    private static ExitCode report(CliEnvironment environment, RolloutStoppedException e) {
         // Docker's exact messages, without the "mure:" prefix, because scripts match them.
         environment.err().append(e.getMessage()).append('\n');
         for (String line : e.details()) {
@@ -65,7 +65,7 @@ public final class FollowOptions {
         return e.exitCode();
     }
 
-    private static ProgressDisplay display(Flags flags, CliEnvironment environment) {
+    private static ProgressDisplay createDisplay(Flags flags, CliEnvironment environment) {
         if (flags.isSet("--quiet")) {
             return ProgressDisplay.QUIET;
         }

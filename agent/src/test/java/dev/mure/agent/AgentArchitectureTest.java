@@ -54,7 +54,7 @@ class AgentArchitectureTest {
 
     @Test
     void taskStateMachineIsPure() {
-        noClasses().that().haveSimpleNameStartingWith("TaskStep").or().haveSimpleName("TaskFacts")
+        noClasses().that().haveSimpleNameStartingWith("TaskStateMachine").or().haveSimpleName("TaskSnapshot")
                 .should().dependOnClassesThat()
                 .resideInAnyPackage("java.io..", "java.net..", "java.nio..", "java.time..", "java.util.concurrent..",
                         "org.slf4j..")

@@ -1,6 +1,7 @@
 package dev.mure.agent.dockerapi;
 
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
@@ -8,6 +9,9 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -169,6 +173,39 @@ public final class DockerSocketProxy implements AutoCloseable {
             limiter.awaitDrained(timeout);
         } finally {
             var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
+    }
+
+    /**
+     * Decodes requests until one is routed to the engine. All bytes after that request's headers pass through undecoded.
+     */
+    private static final class RequestDecoder extends HttpRequestDecoder {
+
+        /** The engine's limit. */
+        private static final int MAX_HEAD_BYTES = 1 << 20;
+
+        private boolean tunnelling;
+
+        RequestDecoder() {
+            super(new HttpDecoderConfig().setMaxInitialLineLength(MAX_HEAD_BYTES).setMaxHeaderSize(MAX_HEAD_BYTES));
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext context, ByteBuf buffer, List<Object> out) throws Exception {
+            if (tunnelling) {
+                out.add(buffer.readRetainedSlice(buffer.readableBytes()));
+                return;
+            }
+            super.decode(context, buffer, out);
+            tunnelling = !out.isEmpty() && out.getFirst() instanceof HttpRequest head
+                    && head.decoderResult().isSuccess() && RequestRoute.of(ProxyRequest.of(head)) == RequestRoute.ENGINE;
+        }
+
+        @Override
+        protected void decodeLast(ChannelHandlerContext context, ByteBuf buffer, List<Object> out) throws Exception {
+            if (!tunnelling) {
+                super.decodeLast(context, buffer, out);
+            }
         }
     }
 }

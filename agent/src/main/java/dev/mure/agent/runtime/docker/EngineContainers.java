@@ -5,15 +5,16 @@ import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerConfig;
 import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.LogConfig;
-import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
-import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.NeighbourContainer;
-import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.LogRetention;
+import dev.mure.agent.runtime.NeighbourContainer;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -30,6 +31,7 @@ import dev.mure.v1.SlotKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -282,5 +284,32 @@ final class EngineContainers {
 
     private static ContainerRuntimeException noSuchImage(ImageName image) {
         return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: " + image.reference());
+    }
+
+    /**
+     * The log configuration that keeps containers' logs from filling the disk. An engine reveals its default log
+     * configuration only through a container created without one, and the default cannot change until the engine restarts.
+     *
+     * @param outages the engine's outage count when the default was detected
+     * @param config empty if the engine limits logs itself
+     */
+    private record LogRotation(int outages, Optional<LogConfig> config) {
+
+        static final LogRotation UNKNOWN = new LogRotation(-1, Optional.empty());
+
+        /** Compared as a string, because the Docker library has two constants for this driver. */
+        private static final String JSON_FILE = LogConfig.LoggingType.JSON_FILE.getType();
+        private static final String MAX_SIZE = "max-size";
+        private static final LogConfig BOUNDED = new LogConfig(LogConfig.LoggingType.JSON_FILE, Map.of(MAX_SIZE,
+                Long.toString(LogRetention.MAX_FILE_BYTES), "max-file", Integer.toString(LogRetention.MAX_FILES)));
+
+        /**
+         * @param engineDefault the log configuration of a container that was created without one
+         */
+        static LogRotation of(int outages, LogConfig engineDefault) {
+            boolean unbounded = engineDefault.getType() != null && JSON_FILE.equals(engineDefault.getType().getType())
+                    && !Objects.requireNonNullElse(engineDefault.getConfig(), Map.<String, String>of()).containsKey(MAX_SIZE);
+            return new LogRotation(outages, unbounded ? Optional.of(BOUNDED) : Optional.empty());
+        }
     }
 }

@@ -1,11 +1,10 @@
 package dev.mure.agent.traffic.ports;
 
+import dev.mure.agent.traffic.connections.ConnectionLimiter;
+import dev.mure.agent.traffic.connections.HalfCloseHandler;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TcpKeepAlive;
-import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import dev.mure.agent.traffic.connections.TcpRelay;
-import dev.mure.agent.traffic.connections.HalfCloseHandler;
-
 import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.v1.RouteTarget;
 import io.netty.bootstrap.ServerBootstrap;
@@ -17,6 +16,8 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.ServerSocketChannel;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -103,5 +104,28 @@ public final class TcpProxy {
                     });
                     channel.pipeline().remove(PreConnectBuffer.class);
                 });
+    }
+
+    /**
+     * Buffers a client's data until a task is connected and this handler is removed from the pipeline. When a client
+     * half-closes, the epoll transport reads all pending data even if auto-read is off.
+     */
+    private static final class PreConnectBuffer extends ChannelInboundHandlerAdapter {
+
+        private final Queue<Object> buffered = new ArrayDeque<>();
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            buffered.add(message);
+        }
+
+        @Override
+        public void handlerRemoved(ChannelHandlerContext context) {
+            if (!buffered.isEmpty()) {
+                buffered.forEach(context::fireChannelRead);
+                buffered.clear();
+                context.fireChannelReadComplete();
+            }
+        }
     }
 }

@@ -7,6 +7,7 @@ import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.CommandException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -14,9 +15,11 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -148,5 +151,28 @@ final class UiServer implements AutoCloseable {
     public void close() {
         server.stop(0);
         executor.shutdownNow();
+    }
+
+    /** Serves the static files of the web UI, which are resources next to this class. */
+    private static final class StaticFiles {
+        private static final Pattern FILE = Pattern.compile("(?:/[a-z-]+)+\\.(html|js|css|svg)");
+        private static final Map<String, String> CONTENT_TYPES =
+                Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
+
+        private StaticFiles() {}
+
+        static void send(String path, UiExchange exchange) throws IOException {
+            Matcher file = FILE.matcher(path.equals("/") ? "/index.html" : path);
+            try (InputStream in = file.matches() ? StaticFiles.class.getResourceAsStream(resource(file.group())) : null) {
+                if (in == null) {
+                    throw new ControlException(Code.NOT_FOUND, "there is no such page");
+                }
+                exchange.respond(200, CONTENT_TYPES.get(file.group(1)) + "; charset=utf-8", in.readAllBytes());
+            }
+        }
+
+        private static String resource(String path) {
+            return path.equals("/preact.js") ? "htm/standalone.module.js" : "pages" + path;
+        }
     }
 }

@@ -5,25 +5,31 @@ import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.api.control.SentFields;
 import dev.mure.manager.api.control.image.AnonymousVolumes;
-import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.rollout.RolloutControl;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageDetails;
+import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.PortConfig;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
@@ -31,6 +37,8 @@ import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Replaces the spec of a service.
@@ -246,5 +254,52 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .addAllWarnings(SpecWarnings.of(request.getSpec()))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))
                 .build());
+    }
+
+    /**
+     * Detects new target ports at which running tasks cannot be reached, because some runtimes open ports only when a task
+     * starts.
+     */
+    private static final class UnreachablePorts {
+
+        private record Target(boolean udp, int port) {}
+
+        private UnreachablePorts() {}
+
+        /** Returns the name of a node with such a task; empty if no task has to be replaced. */
+        static Optional<String> findAffectedNode(ClusterState state, Service service, ServiceSpec before, ServiceSpec after) {
+            return targets(before).containsAll(targets(after))
+                    ? Optional.empty()
+                    : state.tasksOfService(service.getId())
+                            .stream()
+                            .filter(TaskStates::occupiesNode)
+                            .flatMap(task -> state.node(task.getNodeId()).stream())
+                            .filter(node -> opensPortsOnlyAtStart(node.getDescription()))
+                            .map(Node::getName)
+                            .sorted()
+                            .findFirst();
+        }
+
+        private static Set<Target> targets(ServiceSpec spec) {
+            return spec.getEndpoint().getPortsList().stream().map(UnreachablePorts::target).collect(Collectors.toSet());
+        }
+
+        private static Target target(IngressPort port) {
+            return new Target(port.getProtocol() == PortConfig.Protocol.UDP, port.getTargetPort());
+        }
+
+        private static boolean opensPortsOnlyAtStart(NodeDescription node) {
+            return node.getPortsAtStart() || node.getRuntime().equals("process");
+        }
+
+        /** Returns the task spec with a forced update, so that its tasks are replaced. */
+        static TaskSpec forceReplacement(TaskSpec task) {
+            return task.toBuilder().setForceUpdate(task.getForceUpdate() + 1).build();
+        }
+
+        static String warning(String node) {
+            return "publish: its tasks are replaced, since those on " + node
+                    + " can't be given another port while they run";
+        }
     }
 }

@@ -18,11 +18,11 @@ import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.streams.TaskStreams;
-import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.task.SupervisionSettings;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.traffic.IngressProxy;
-import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MureVersion;
 import dev.mure.node.Deadline;
@@ -34,14 +34,14 @@ import dev.mure.node.template.GoDuration;
 import dev.mure.trust.CredentialRenewal;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.ConfirmationCall;
-import dev.mure.trust.grpc.LeaveCall;
+import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinResult;
+import dev.mure.trust.grpc.LeaveCall;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.trust.grpc.ReissueCall;
 import dev.mure.trust.grpc.RenewalCall;
-import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.NodeDescription;
@@ -130,10 +130,12 @@ final class Agent {
                 cluster;
                 TaskNetworking networks = new TaskNetworking(engineNetworks, nodeId, meshKeyFile);
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, outbox, SupervisionSettings.defaults(),
-                        cluster.record().isCleanedUp(nodeId), () -> cluster.update(record -> record.withCleanedUpNode(nodeId)));
+                        cluster.record().isCleanedUp(nodeId),
+                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)));
                 EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
                 ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
-                        new DataDisks(() -> engine.description().map(RuntimeDescription::dataDirectories).orElse(List.of())))) {
+                        new DataDisks(() -> engine.description().map(RuntimeDescription::dataDirectories)
+                                .orElse(List.of())))) {
             JoinResult joinResult = enrolment.enrol(managers());
             recordJoin(joinResult);
             notifySystemdReady();
@@ -148,7 +150,8 @@ final class Agent {
             CredentialRenewal renewal =
                     new CredentialRenewal(enrolment.directory(), tls,
                             request -> callAnyManager(sslContext, channel -> RenewalCall.send(channel, request)),
-                            request -> callAnyManager(anonymousSslContext, channel -> ReissueCall.send(channel, nodeId, request)),
+                            request -> callAnyManager(anonymousSslContext,
+                                    channel -> ReissueCall.send(channel, nodeId, request)),
                             root -> callAnyManager(sslContext, channel -> {
                                 ConfirmationCall.send(channel, root);
                                 return root;
@@ -178,7 +181,8 @@ final class Agent {
                 ingress.start();
                 networks.start(tasks, ingress);
                 dockerProxy.ifPresent(
-                        proxy -> proxy.start(nodeId, nodeName, ingress::tunnelAddress, () -> cluster.record().managers(),
+                        proxy -> proxy.start(nodeId, nodeName, ingress::tunnelAddress,
+                                () -> cluster.record().managers(),
                                 overlays));
                 try {
                     runUntilLeft(session, leaver, networks);
@@ -261,7 +265,8 @@ final class Agent {
                     + clusterId + ", the containers of this node belong to cluster " + stored.clusterId());
         }
         if (stored.clusterId().isEmpty()) {
-            cluster.update(record -> record.withClusterId(clusterId).withManagers(joinAddresses).withAppliedIndex(joinResult.clusterEpoch(),
+            cluster.update(record -> record.withClusterId(clusterId).withManagers(joinAddresses).withAppliedIndex(
+                    joinResult.clusterEpoch(),
                     joinResult.index()));
             cluster.flush();
             log.info("Joined cluster {}", clusterId);

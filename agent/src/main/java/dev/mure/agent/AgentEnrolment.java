@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * Obtains the agent's credentials. Tries, in order: the certificate in the data directory, the key of an expired
  * certificate, a join token, and a manager that is starting on the same directory.
  */
-record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> joinAddresses, Optional<JoinToken> token) {
+record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, List<String> joinAddresses,
+        Optional<JoinToken> token) {
 
     private static final Logger log = LoggerFactory.getLogger(AgentEnrolment.class);
 
@@ -61,8 +62,10 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
         }
     }
 
-    private JoinResult joinWithToken(JoinToken joinToken) throws EnrolmentRejectedException, IOException, InterruptedException {
-        return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), joinToken, joinAddresses).join(JOIN_TIMEOUT);
+    private JoinResult joinWithToken(JoinToken joinToken)
+            throws EnrolmentRejectedException, IOException, InterruptedException {
+        return new JoinRequest(directory, nodeId, nodeName, Optional.of(NodeRole.WORKER), joinToken, joinAddresses)
+                .join(JOIN_TIMEOUT);
     }
 
     /** Waits for the credentials written by a manager that is starting on the same directory. */

@@ -102,9 +102,10 @@ public final class AgentMain {
             ClusterFile cluster = ClusterFile.open(stateDir);
             Optional<DockerSocketProxy> proxy =
                     socket.map(dockerSocket -> new DockerSocketProxy(dockerSocket, options.engineSocket(), dataDir));
-            Agent agent = new Agent(enrolment, options.openRuntime(stateDir, nodeId, socket), options.openEngineNetworks(),
-                    cluster, stateDir.resolve("mesh-key"), options.imageCleanup(),
-                    options.genericResources(), options.tunnelOptions(), proxy);
+            Agent agent =
+                    new Agent(enrolment, options.openRuntime(stateDir, nodeId, socket), options.openEngineNetworks(),
+                            cluster, stateDir.resolve("mesh-key"), options.imageCleanup(),
+                            options.genericResources(), options.tunnelOptions(), proxy);
             return run(new AgentProcess(directory, agent, options.keepConnections()), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "

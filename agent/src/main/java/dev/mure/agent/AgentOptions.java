@@ -16,8 +16,8 @@ import dev.mure.node.NodeAddress;
 import dev.mure.node.SharedMemoryDirectory;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.template.GoDuration;
-import dev.mure.trust.JoinTokenOption;
 import dev.mure.trust.JoinToken;
+import dev.mure.trust.JoinTokenOption;
 import dev.mure.v1.GenericResource;
 import java.io.IOException;
 import java.net.URI;
@@ -41,7 +41,8 @@ import picocli.CommandLine.Spec;
 @Command(name = "mure agent", mixinStandardHelpOptions = true, sortOptions = false,
         usageHelpAutoWidth = true, description = "Runs the containers of this node for the cluster that it joins.",
         exitCodeListHeading = "%nExit codes:%n", exitCodeList = {
-            "0:It was stopped, or has left the swarm.", AgentMain.EXIT_FAILURE + ":It can't run. Its last line says why.",
+            "0:It was stopped, or has left the swarm.",
+            AgentMain.EXIT_FAILURE + ":It can't run. Its last line says why.",
             "70:A part of it failed by itself. Starting it again may help.",
             AgentMain.EXIT_USAGE + ":The command line is wrong."},
         footer = {
@@ -149,7 +150,8 @@ final class AgentOptions {
             }
         }
         if (advertise != null && NodeAddress.parse(advertise).isEmpty() && NodeAddress.parseHost(advertise).isEmpty()) {
-            throw usageError("Invalid value for option '--advertise': '" + advertise + "' (expected: HOST or HOST:PORT)");
+            throw usageError(
+                    "Invalid value for option '--advertise': '" + advertise + "' (expected: HOST or HOST:PORT)");
         }
         if (tunnelOptions().advertisedHost().filter(WILDCARD_ADDRESSES::contains).isPresent()) {
             throw usageError(
@@ -262,9 +264,11 @@ final class AgentOptions {
                             ? DockerFiles.NONE
                             : DockerFiles.in(Path.of("/run/mure-files", nodeId), state.resolve("docker")),
                     Files.createDirectories(state).resolve("pulled-images"),
-                    socket.filter(_ -> !bareEngine && engineSocket().isPresent()).map(dockerSocket -> dockerSocket::pathForContainer));
+                    socket.filter(_ -> !bareEngine && engineSocket().isPresent())
+                            .map(dockerSocket -> dockerSocket::pathForContainer));
             case process -> new ProcessRuntime(images(),
-                    state.resolve("process"), MureVersion.CURRENT, SharedMemoryDirectory.directory(nodeId).map(TaskFileMounts::in));
+                    state.resolve("process"), MureVersion.CURRENT,
+                    SharedMemoryDirectory.directory(nodeId).map(TaskFileMounts::in));
         };
     }
 

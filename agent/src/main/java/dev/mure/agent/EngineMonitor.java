@@ -1,8 +1,8 @@
 package dev.mure.agent;
 
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.RuntimeDescription;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;

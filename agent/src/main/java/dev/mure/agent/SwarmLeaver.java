@@ -102,7 +102,8 @@ final class SwarmLeaver implements LeaveHandler {
                         drained.countDown();
                     }
                 } catch (IOException e) {
-                    boolean awaitingManagers = !forced && System.nanoTime() - lastContactNanos < MANAGER_TIMEOUT.toNanos();
+                    boolean awaitingManagers =
+                            !forced && System.nanoTime() - lastContactNanos < MANAGER_TIMEOUT.toNanos();
                     if (!awaitingManagers && tasks.haveAllTerminated()) {
                         log.warn("The managers did not hear that this node has left: {}", e.getMessage());
                         drained.countDown();

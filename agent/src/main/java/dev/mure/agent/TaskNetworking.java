@@ -9,10 +9,10 @@ import dev.mure.agent.network.PortRules;
 import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NetworkAttachments.Attachment;
-import dev.mure.agent.runtime.NetworkAccess;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.AttachedContainerWatcher;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.task.TaskRegistry;
@@ -57,13 +57,15 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private volatile NetworkMembership membership =
             NetworkMembership.newBuilder().setTrouble("the agent has not looked yet").build();
     private final CountDownLatch firstPoll = new CountDownLatch(1);
-    private final Thread membershipPoller = Thread.ofVirtual().name("network-membership").unstarted(this::pollMembership);
+    private final Thread membershipPoller =
+            Thread.ofVirtual().name("network-membership").unstarted(this::pollMembership);
 
     /** Creates the components without changing anything on the host. */
     TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKeyFile) {
         networks = new NodeNetworks(new NodeNetworks.Settings(nodeId, meshKeyFile, this::meshPort),
                 HostCommandRunner.onHost(), engine);
-        containers = engine.map(local -> local.newContainerWatcher(NodeNetworks.NETWORK_ID_LABEL, this::updateDnsTable));
+        containers =
+                engine.map(local -> local.newContainerWatcher(NodeNetworks.NETWORK_ID_LABEL, this::updateDnsTable));
         portRules = engine.map(_ -> new PortRules(HostCommandRunner.onHost(), nodeId,
                 networks::isInMesh, () -> components.orElseThrow().ingress));
     }
@@ -105,7 +107,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
             listenForDns();
             portRules.ifPresent(PortRules::resync);
             if (networks.meshAddress().isPresent()
-                    && table.mesh().getNetworksList().stream().anyMatch(network -> network.getNetwork().getAttachable())) {
+                    && table.mesh().getNetworksList().stream()
+                            .anyMatch(network -> network.getNetwork().getAttachable())) {
                 containers.ifPresent(AttachedContainerWatcher::start);
             }
         });

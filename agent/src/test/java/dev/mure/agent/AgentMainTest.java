@@ -173,8 +173,9 @@ class AgentMainTest {
             Process first = launch("first", manager);
             FakeSession session = manager.session();
             session.assign(assignments("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
-            ProcessHandle task = ProcessHandle.of(awaitState(session, TaskState.TASK_STATE_RUNNING).getContainer().getPid())
-                    .orElseThrow();
+            ProcessHandle task =
+                    ProcessHandle.of(awaitState(session, TaskState.TASK_STATE_RUNNING).getContainer().getPid())
+                            .orElseThrow();
             disk.fill();
             first.destroyForcibly().waitFor();
 
@@ -183,7 +184,8 @@ class AgentMainTest {
             assertThat(nextSession.hello().getHeldTaskIdsList()).containsExactly("task1");
             nextSession.assign(assignments("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING));
             nextSession.assign(assignments("task2", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
-            assertThat(awaitState(nextSession, TaskState.TASK_STATE_REJECTED).getError()).contains("No space left on device");
+            assertThat(awaitState(nextSession, TaskState.TASK_STATE_REJECTED).getError())
+                    .contains("No space left on device");
             assertThat(task.isAlive()).isTrue();
 
             disk.free();

@@ -3,8 +3,8 @@ package dev.mure.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.SpecSupport;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package dev.mure.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.fuzz.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

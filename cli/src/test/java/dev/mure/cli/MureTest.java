@@ -3,8 +3,8 @@ package dev.mure.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.GetClusterResponse;
@@ -34,7 +34,8 @@ class MureTest extends TestWithManager {
         "manager --init|'manager' is another program: start it with the launcher bin/mure; see 'mure --help'"
     })
     void tellsWrongUsageInOneLine(String arguments, String message) {
-        assertThat(mure(arguments.split(" "))).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "\n"));
+        assertThat(mure(arguments.split(" ")))
+                .isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
@@ -82,9 +83,11 @@ class MureTest extends TestWithManager {
 
     @Test
     void saysInOneLineThatNoManagerIsThere() {
-        CliRun run = CliRun.of(Map.of("MURE_DATA_DIR", directory.toString() + "/none"), new FakeTime(), "service", "ls");
+        CliRun run =
+                CliRun.of(Map.of("MURE_DATA_DIR", directory.toString() + "/none"), new FakeTime(), "service", "ls");
 
-        assertThat(run).isEqualTo(new CliRun(ExitCode.UNREACHABLE, "", "mure: cannot reach a manager at unix://" + directory
+        assertThat(run).isEqualTo(new CliRun(ExitCode.UNREACHABLE, "", "mure: cannot reach a manager at unix://"
+                + directory
                 + "/none/mure.sock: no such socket; start one with 'mure manager --init' or name another with --host\n"));
     }
 

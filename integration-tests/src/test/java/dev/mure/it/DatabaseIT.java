@@ -100,7 +100,8 @@ class DatabaseIT {
 
         Path directory = Files.createDirectory(engine.socket().resolveSibling("directory"));
         mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==" + home, "--mount",
-                "type=bind,source=" + directory + ",target=/data", "redis:3.0.6", "/usr/bin/redis-server", "--port", "0",
+                "type=bind,source=" + directory + ",target=/data", "redis:3.0.6", "/usr/bin/redis-server", "--port",
+                "0",
                 "--unixsocket", "/data/" + SOCKET).succeeded();
         waitsForItsNode(home);
         assertWhole(engine, home, "created", "updated", "leaderless");

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.HostImages;
-import dev.mure.it.golden.RecordedCommand;
 import dev.mure.it.golden.GoldenText;
+import dev.mure.it.golden.RecordedCommand;
 import dev.mure.it.golden.SwarmTranscript;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.CliResult;

@@ -161,7 +161,8 @@ class ProgramsIT {
         try (MureClient mure = MureClient.connect(project.directory().resolve("deploy.pem"),
                 List.of(SHARED.get().follower().address()))) {
             mure.create(Specs.service("shell", "redis:3.0.6", 1));
-            mure.followService("shell", ExternalProject.LIMIT, progress -> progress.getService().getRunningTasks() == 1);
+            mure.followService("shell", ExternalProject.LIMIT,
+                    progress -> progress.getService().getRunningTasks() == 1);
             ExecRequest.Builder request = ExecRequest.newBuilder();
             request.getStartBuilder().setTarget("shell").getCommandBuilder()
                     .addAllCommand(List.of("/bin/sh", "-c", "exit 7"));

@@ -62,7 +62,8 @@ class RemoteDockerClientIT {
     /** Somebody with an own home and a certificate; the lines that were printed for it. */
     private List<String> certificate(String name, String role) {
         String said = SHARED.get().cli(manager.host())
-                .run("swarm", "client-certificate", "--role", role, "--docker", directory.resolve(name).toString(), name)
+                .run("swarm", "client-certificate", "--role", role, "--docker", directory.resolve(name).toString(),
+                        name)
                 .succeeded();
         return said.lines().filter(line -> line.startsWith("    ")).map(String::strip).toList();
     }

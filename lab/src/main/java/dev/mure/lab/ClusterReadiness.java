@@ -13,12 +13,14 @@ final class ClusterReadiness {
     private ClusterReadiness() {}
 
     /** Describes the first condition that is not met yet; empty if the cluster is ready. */
-    static Optional<String> firstUnmetCondition(ClusterReader reader, List<ManagerNode> managers, Collection<String> agents) {
+    static Optional<String> firstUnmetCondition(ClusterReader reader, List<ManagerNode> managers,
+            Collection<String> agents) {
         try {
             List<NodeView> nodes = reader.nodes();
             return findMismatch("reachable managers", managers.stream().map(ManagerNode::name),
                     nodes.stream().filter(node -> node.getNode().hasManager() && node.getReachable()))
-                    .or(() -> findMismatch("ready agents", agents.stream(), nodes.stream().filter(ClusterReadiness::isReady)))
+                    .or(() -> findMismatch("ready agents", agents.stream(),
+                            nodes.stream().filter(ClusterReadiness::isReady)))
                     .or(() -> findLaggingManager(managers, reader.cluster().getIndex()));
         } catch (LabFailure e) {
             return Optional.of("the managers (" + e.getMessage() + ")");

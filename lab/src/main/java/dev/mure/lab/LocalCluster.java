@@ -168,7 +168,8 @@ public final class LocalCluster implements AutoCloseable {
         MureProcess other = addAgent(agent.name());
         agent.terminate();
         other.start();
-        Polling.until("another session of " + agent.name(), START_TIMEOUT, () -> !sessionId(agent.name()).equals(previousSession));
+        Polling.until("another session of " + agent.name(), START_TIMEOUT,
+                () -> !sessionId(agent.name()).equals(previousSession));
     }
 
     private String sessionId(String agent) {

@@ -55,7 +55,8 @@ public final class MureProcess {
         Map<String, String> environment = new HashMap<>(distribution.environment());
         environment.put("MURE_JAVA_OPTS",
                 System.getenv().getOrDefault("MURE_JAVA_OPTS", "") + " -Djdk.net.hosts.file=" + hosts);
-        return new MureProcess(name, command, environment, directory.path().resolve(name + ".log"), ProcessBuilder::start);
+        return new MureProcess(name, command, environment, directory.path().resolve(name + ".log"),
+                ProcessBuilder::start);
     }
 
     /** Starts the process, which must not be running. */

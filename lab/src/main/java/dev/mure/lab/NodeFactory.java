@@ -36,7 +36,8 @@ final class NodeFactory {
     }
 
     /** Creates a manager without starting it. */
-    ManagerNode createManager(String node, int grpcPort, int raftPort, List<String> flags, Map<String, String> extraEnvironment,
+    ManagerNode createManager(String node, int grpcPort, int raftPort, List<String> flags,
+            Map<String, String> extraEnvironment,
             String logName) {
         Path dataDir = directory.folder(node);
         if (shape.equipment().contains(Equipment.SMALL_DISK) && !disks.containsKey(node)) {
@@ -45,11 +46,13 @@ final class NodeFactory {
         String address = network.host(node).address();
         network.serve(node, grpcPort);
         network.serve(node, raftPort);
-        List<String> allFlags = new ArrayList<>(List.of("--advertise", address, "--grpc-port", Integer.toString(grpcPort),
-                "--raft-port", Integer.toString(raftPort)));
+        List<String> allFlags =
+                new ArrayList<>(List.of("--advertise", address, "--grpc-port", Integer.toString(grpcPort),
+                        "--raft-port", Integer.toString(raftPort)));
         allFlags.addAll(shape.managerFlags());
         allFlags.addAll(flags);
-        return new ManagerNode(createProcess("manager", node, allFlags, extraEnvironment, logName), dataDir, address, grpcPort, raftPort);
+        return new ManagerNode(createProcess("manager", node, allFlags, extraEnvironment, logName), dataDir, address,
+                grpcPort, raftPort);
     }
 
     /** Creates an agent without starting it. */
@@ -59,14 +62,16 @@ final class NodeFactory {
         return createProcess("agent", node, allFlags, extraEnvironment, node + "-agent");
     }
 
-    private MureProcess createProcess(String program, String node, List<String> flags, Map<String, String> extraEnvironment,
+    private MureProcess createProcess(String program, String node, List<String> flags,
+            Map<String, String> extraEnvironment,
             String logName) {
         Distribution nodeDistribution = distributionOverrides.getOrDefault(node, distribution);
         List<String> command = new ArrayList<>(network.host(node).launcher());
         if (shape.equipment().contains(Equipment.SESSION)) {
             command.add("setsid");
         }
-        command.addAll(List.of(nodeDistribution.launcher().toString(), program, "--data-dir", directory.folder(node).toString(),
+        command.addAll(List.of(nodeDistribution.launcher().toString(), program, "--data-dir",
+                directory.folder(node).toString(),
                 "--name", node));
         command.addAll(flags);
         Map<String, String> environment = new HashMap<>(nodeDistribution.environment());
@@ -74,7 +79,8 @@ final class NodeFactory {
             environment.putAll(clock(node).environment());
         }
         environment.putAll(extraEnvironment);
-        return new MureProcess(node, command, environment, directory.folder("logs").resolve(logName + ".log"), directory::start);
+        return new MureProcess(node, command, environment, directory.folder("logs").resolve(logName + ".log"),
+                directory::start);
     }
 
     /** Sets the distribution for the node's processes that are created from now on. */

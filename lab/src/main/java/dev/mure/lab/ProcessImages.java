@@ -28,7 +28,8 @@ public final class ProcessImages {
 
     private static final Pattern NAME_PATTERN = Pattern.compile("[a-z0-9][a-z0-9._-]*:\\w[\\w.-]*");
 
-    private static final String FAIL_UNTIL_REPAIRED = "if ! [ -e \"$STEERING/repaired\" ]; then echo 'bad configuration'; exit 1; fi; ";
+    private static final String FAIL_UNTIL_REPAIRED =
+            "if ! [ -e \"$STEERING/repaired\" ]; then echo 'bad configuration'; exit 1; fi; ";
     private static final String RUN_UNTIL_STOPPED = "trap 'kill $!; exit 0' TERM INT; sleep 100000 & wait";
 
     /** On SIGTERM, writes {@code stopping.TASK} and exits as soon as the file {@code hold} is absent. */
@@ -50,7 +51,8 @@ public final class ProcessImages {
         for (int version = 1; version <= 3; version++) {
             add("web:" + version, webScript(version));
         }
-        add("web:4", "read -r password <$CREDENTIALS_DIRECTORY/password; echo The password is $password; " + webScript(4));
+        add("web:4",
+                "read -r password <$CREDENTIALS_DIRECTORY/password; echo The password is $password; " + webScript(4));
         add("web:broken", "echo 'web is broken' >&2; exit 1");
         String controlVariable = "STEERING=" + controlDirectory;
         add("redis:3.0.6", RUN_UNTIL_STOPPED);
@@ -90,7 +92,8 @@ public final class ProcessImages {
      * the host.
      */
     private static String webScript(int version) {
-        Path jar = Path.of(URI.create(DemoWebServer.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+        Path jar =
+                Path.of(URI.create(DemoWebServer.class.getProtectionDomain().getCodeSource().getLocation().toString()));
         return "exec " + shellQuote(Path.of(System.getProperty("java.home"), "bin", "java"))
                 + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx32m -cp " + shellQuote(jar) + " "
                 + DemoWebServer.class.getName() + " 'web " + version + "'";

@@ -31,7 +31,8 @@ public final class SmallDisk {
 
     /** Mounts a disk on the directory. It is unmounted when the enclosing {@link ClusterFolder} is closed. */
     static SmallDisk mount(Path directory) {
-        SystemCommand.run(List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + SIZE_BYTES, "tmpfs", directory.toString()));
+        SystemCommand.run(
+                List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + SIZE_BYTES, "tmpfs", directory.toString()));
         return new SmallDisk(directory);
     }
 

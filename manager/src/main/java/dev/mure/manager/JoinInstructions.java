@@ -2,8 +2,8 @@ package dev.mure.manager;
 
 import dev.mure.manager.api.control.trust.EncryptionKeys;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
-import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.ManagerSocket;
 import dev.mure.trust.JoinToken;
@@ -29,7 +29,8 @@ record JoinInstructions(String address, boolean loopbackOnly, String cliCommand,
     private static final Path SERVICE_SOCKET = Path.of("/run/mure/mure.sock");
 
     static JoinInstructions of(ManagerOptions options, String nodeId) {
-        List<Path> defaultSockets = List.of(DataDirectory.defaultPath().resolve(ManagerSocket.NAME).toAbsolutePath(), SERVICE_SOCKET);
+        List<Path> defaultSockets =
+                List.of(DataDirectory.defaultPath().resolve(ManagerSocket.NAME).toAbsolutePath(), SERVICE_SOCKET);
         Path socket = options.socketPath();
         return new JoinInstructions(options.grpcAddress(), options.isOnLoopback(),
                 defaultSockets.contains(socket) ? "mure" : "mure --host unix://" + socket, nodeId);

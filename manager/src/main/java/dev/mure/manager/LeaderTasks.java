@@ -8,22 +8,22 @@ import dev.mure.manager.lifecycle.recovery.PostRecovery;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.BatchLog;
 import dev.mure.manager.replication.leader.DataKeyConfirmation;
 import dev.mure.manager.replication.leader.LeaderLoop;
+import dev.mure.manager.replication.leader.LeaderTask;
+import dev.mure.manager.replication.leader.LostManagerDetector;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.leader.RootRetirement;
-import dev.mure.manager.replication.leader.LostManagerDetector;
-import dev.mure.manager.replication.leader.StopReleaser;
 import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.manager.replication.leader.StopReleaser;
 import dev.mure.manager.replication.leader.TermDecisions;
-import dev.mure.manager.replication.leader.LeaderTask;
 import dev.mure.manager.replication.raft.LeaderTerm;
 import dev.mure.manager.replication.raft.LeadershipListener;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.encryption.DataKeys;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,7 +68,8 @@ final class LeaderTasks implements LeadershipListener {
      * @param routeAcks the routes that nodes have acknowledged
      */
     LeaderTasks(RaftMember member, TermDecisions leadership, IdSource ids, NewCluster newCluster,
-            UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges, RouteAcks routeAcks) {
+            UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges,
+            RouteAcks routeAcks) {
         this.member = member;
         this.leadership = leadership;
         this.newCluster = newCluster;
@@ -83,12 +84,14 @@ final class LeaderTasks implements LeadershipListener {
     @Override
     public void onTermOpened(LeaderTerm term) {
         log.info("This manager leads, term {}", term.number());
-        leadership.startTerm(() -> new LeaderLoop(term.number(), logDecorator.apply(term::submit), member.feed().current(),
+        leadership.startTerm(() -> new LeaderLoop(term.number(), logDecorator.apply(term::submit),
+                member.feed().current(),
                 member.feed()::now, LeaderTasks::wallTime, planning, () -> term.close("the leader's loop ended")));
         leaderChanges.signal();
         Thread.ofVirtual().name("first-decision-" + term.number()).start(this::bootstrapCluster);
         tasks = List.of(
-                new LostManagerDetector(term.number(), leadership, () -> member.reachableVoters(UNRESPONSIVE_AFTER), MANAGER_CHECK_INTERVAL),
+                new LostManagerDetector(term.number(), leadership, () -> member.reachableVoters(UNRESPONSIVE_AFTER),
+                        MANAGER_CHECK_INTERVAL),
                 new DataKeyConfirmation(term.number(), leadership, member.feed()::current, member.feed()::logIndex,
                         member::isCommittedByAll, DATA_KEY_CHECK_INTERVAL),
                 new RootRetirement(term.number(), leadership, member.feed()::current,

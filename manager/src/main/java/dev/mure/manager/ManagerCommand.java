@@ -8,13 +8,13 @@ import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.start.NetworkLink;
 import dev.mure.manager.lifecycle.start.UsageException;
 import dev.mure.manager.lifecycle.unlock.UnlockKeyOption;
-import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;
 import dev.mure.node.NodeAddress;
-import dev.mure.trust.JoinTokenOption;
 import dev.mure.trust.JoinToken;
+import dev.mure.trust.JoinTokenOption;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -132,7 +132,8 @@ final class ManagerCommand implements Callable<Integer> {
         String nodeName = name.or(last::name).orElseGet(HostName::local);
         // Must be set before the first logger is created, because the log pattern includes it.
         System.setProperty("mure.node", nodeName);
-        LastStart merged = mergeWithLastStart(last.withRaftAddress(RaftIdentity.addressIn(directory).flatMap(NodeAddress::parse)));
+        LastStart merged =
+                mergeWithLastStart(last.withRaftAddress(RaftIdentity.addressIn(directory).flatMap(NodeAddress::parse)));
         ManagerOptions options = new ManagerOptions(
                 directory,
                 nodeName,
@@ -164,7 +165,8 @@ final class ManagerCommand implements Callable<Integer> {
             AdvertisedAddress.requireResolvable(host.get());
         }
         return new LastStart(name.or(last::name), host.or(last::advertise),
-                AdvertisedAddress.parseHost("--listen", listen).or(() -> addressChanged ? Optional.empty() : last.listen()),
+                AdvertisedAddress.parseHost("--listen", listen)
+                        .or(() -> addressChanged ? Optional.empty() : last.listen()),
                 grpcPort.or(last::grpcPort), raftPort.or(last::raftPort));
     }
 

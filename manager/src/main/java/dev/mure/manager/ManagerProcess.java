@@ -12,24 +12,24 @@ import dev.mure.manager.lifecycle.join.JoinableCluster;
 import dev.mure.manager.lifecycle.join.ManagerCertificate;
 import dev.mure.manager.lifecycle.join.ManagerEnrolment;
 import dev.mure.manager.lifecycle.join.Reregistration;
-import dev.mure.manager.lifecycle.join.StandbyManager;
 import dev.mure.manager.lifecycle.join.StandbyFile;
-import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.lifecycle.join.StandbyManager;
 import dev.mure.manager.lifecycle.start.LastStart;
 import dev.mure.manager.lifecycle.start.ListeningPorts;
-import dev.mure.manager.lifecycle.start.RaftTermConverter;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
+import dev.mure.manager.lifecycle.start.RaftTermConverter;
 import dev.mure.manager.lifecycle.start.ReadyNotifier;
+import dev.mure.manager.lifecycle.start.StartupException;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyFile;
 import dev.mure.manager.replication.raft.FatalReason;
-import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.RaftBootstrap;
+import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
-import dev.mure.manager.replication.encryption.DataKeys;
-import dev.mure.manager.replication.encryption.KeyFile;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
 import dev.mure.node.ManagerSocket;
@@ -203,12 +203,14 @@ final class ManagerProcess {
         KnownPeers knownPeers = new KnownPeers();
         PeerTls peers = new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER), knownPeers::isManager),
                 knownPeers::isRemoved);
-        RaftMember member = startRaftMember(settings, storedIdentity, init, managers, tls.credentials().identity(), keys, peers,
-                channels);
+        RaftMember member =
+                startRaftMember(settings, storedIdentity, init, managers, tls.credentials().identity(), keys, peers,
+                        channels);
         RaftTermConverter.setTermSupplier(member::currentTerm);
         knownPeers.follow(member.feed());
         ManagerServer manager =
-                new ManagerServer(options, directory, tls, keys, member, channels, () -> otherManagers(member, managers), random);
+                new ManagerServer(options, directory, tls, keys, member, channels,
+                        () -> otherManagers(member, managers), random);
         running.set(Optional.of(manager));
         manager.start();
         try {
@@ -285,12 +287,14 @@ final class ManagerProcess {
         }
     }
 
-    private RaftMember startRaftMember(RaftSettings settings, Optional<RaftIdentity> storedIdentity, boolean init, List<String> managers,
+    private RaftMember startRaftMember(RaftSettings settings, Optional<RaftIdentity> storedIdentity, boolean init,
+            List<String> managers,
             NodeIdentity self, DataKeys keys, PeerTls peers, ManagerChannels channels)
             throws StartupException, RaftStartException, InterruptedException {
         if (storedIdentity.isPresent()) {
             if (options.init() || !options.join().isEmpty()) {
-                log.info("{} belongs to cluster {} already: {} is ignored", settings.dataDir(), storedIdentity.get().clusterId(),
+                log.info("{} belongs to cluster {} already: {} is ignored", settings.dataDir(),
+                        storedIdentity.get().clusterId(),
                         options.init() ? "--init" : "--join");
             }
             return RaftBootstrap.restart(settings, peers, keys);
@@ -326,7 +330,8 @@ final class ManagerProcess {
         List<String> targets = new ArrayList<>(managers);
         targets.add(voter ? 0 : targets.size(), options.grpcAddress());
         Reregistration.Registrar registration =
-                () -> new JoinableCluster(channels, targets).admit(request, keys, ADMISSION_TIMEOUT, member.fatalError());
+                () -> new JoinableCluster(channels, targets).admit(request, keys, ADMISSION_TIMEOUT,
+                        member.fatalError());
         // A sole voter always calls itself at its advertised address, because the host may no longer have that address.
         if (voter && member.voters().size() > 1 && RaftMembership.isRegistered(member.feed().current(), request)) {
             Reregistration.watch(member, request, registration);
@@ -342,7 +347,8 @@ final class ManagerProcess {
      * @return the exit code; empty if the node was demoted to a worker
      * @throws StartupException if the cluster has not recorded this manager's key
      */
-    private OptionalInt awaitTermination(RaftMember member, ManagerServer manager, ManagerChannels channels, List<String> managers,
+    private OptionalInt awaitTermination(RaftMember member, ManagerServer manager, ManagerChannels channels,
+            List<String> managers,
             DataDirectory directory) throws StartupException, IOException, InterruptedException {
         CompletableFuture<Void> departed = manager.departed();
         try {
@@ -439,9 +445,11 @@ final class ManagerProcess {
     }
 
     /** Turns the data directory into a worker's, and archives the manager's data. */
-    private void convertToStandby(DataDirectory directory, RaftIdentity identity, List<String> managers) throws IOException {
+    private void convertToStandby(DataDirectory directory, RaftIdentity identity, List<String> managers)
+            throws IOException {
         new StandbyFile(directory).write(new StandbyFile.Contents(managers, true));
-        log.info("This node was made a worker; what its manager held is kept in {}", archiveManagerData(directory, identity));
+        log.info("This node was made a worker; what its manager held is kept in {}",
+                archiveManagerData(directory, identity));
     }
 
     private Path archiveManagerData(DataDirectory directory, RaftIdentity identity) throws IOException {
@@ -457,7 +465,8 @@ final class ManagerProcess {
                 new CredentialFile(directory).delete();
             }
             LastStart.delete(directory);
-            log.info("This node left the swarm; what it held is kept in {}", archiveManagerData(directory, member.identity()));
+            log.info("This node left the swarm; what it held is kept in {}",
+                    archiveManagerData(directory, member.identity()));
         } catch (IOException e) {
             log.error(
                     "This node left the swarm, but {} still names it as a member: empty it before the next start ({})",

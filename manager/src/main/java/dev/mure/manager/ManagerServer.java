@@ -4,8 +4,8 @@ import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.ExplainCalls;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.StreamCalls;
-import dev.mure.manager.api.control.importing.ImportCalls;
 import dev.mure.manager.api.control.event.EventWatches;
+import dev.mure.manager.api.control.importing.ImportCalls;
 import dev.mure.manager.api.control.node.LeaveActions;
 import dev.mure.manager.api.control.node.LeaveSwarm;
 import dev.mure.manager.api.control.node.NodeCalls;
@@ -28,9 +28,9 @@ import dev.mure.manager.api.control.usage.UsageQuery;
 import dev.mure.manager.api.dispatcher.Dispatcher;
 import dev.mure.manager.api.docker.DockerApi;
 import dev.mure.manager.api.enrolment.EnrolmentService;
-import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.api.forwarding.LeaderClient;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
+import dev.mure.manager.api.forwarding.LeaderClient;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.api.forwarding.LeaderReads;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.api.grpc.AccessControl;
@@ -39,11 +39,11 @@ import dev.mure.manager.api.grpc.GrpcServer;
 import dev.mure.manager.api.grpc.RequestLimits;
 import dev.mure.manager.api.http.ConnectBridge;
 import dev.mure.manager.api.http.DockerApiHandler;
-import dev.mure.manager.api.http.HttpAuthentication;
 import dev.mure.manager.api.http.HealthHandler;
 import dev.mure.manager.api.http.HttpApiServer;
-import dev.mure.manager.api.http.MetricsHandler;
+import dev.mure.manager.api.http.HttpAuthentication;
 import dev.mure.manager.api.http.InProcessChannel;
+import dev.mure.manager.api.http.MetricsHandler;
 import dev.mure.manager.api.metrics.HealthMetrics;
 import dev.mure.manager.api.metrics.Metrics;
 import dev.mure.manager.api.metrics.ProposalMetrics;
@@ -56,30 +56,30 @@ import dev.mure.manager.api.peer.AgentQueryRouter;
 import dev.mure.manager.api.peer.LeaderReporter;
 import dev.mure.manager.api.peer.PeerService;
 import dev.mure.manager.api.streams.AgentStreams;
-import dev.mure.manager.lifecycle.cluster.FeedAppliedState;
-import dev.mure.manager.lifecycle.cluster.ReachableLeader;
-import dev.mure.manager.lifecycle.cluster.PeerHealthMonitor;
 import dev.mure.manager.lifecycle.cluster.FeatureLevelQuery;
+import dev.mure.manager.lifecycle.cluster.FeedAppliedState;
 import dev.mure.manager.lifecycle.cluster.GrpcTermProbe;
+import dev.mure.manager.lifecycle.cluster.PeerHealthMonitor;
 import dev.mure.manager.lifecycle.cluster.RaftMembership;
 import dev.mure.manager.lifecycle.cluster.RaftView;
+import dev.mure.manager.lifecycle.cluster.ReachableLeader;
 import dev.mure.manager.lifecycle.cluster.SwarmView;
-import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.join.MembershipWatcher;
+import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.unlock.Autolock;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.FeatureLevelGate;
 import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.replication.leader.TermDecisions;
 import dev.mure.manager.replication.raft.RaftMember;
-import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.limits.HttpTimeouts;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
-import dev.mure.trust.CredentialRenewal;
 import dev.mure.trust.CertificateEnroller;
+import dev.mure.trust.CredentialRenewal;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.UnknownKeyException;
 import dev.mure.trust.grpc.ConfirmationCall;
@@ -156,49 +156,57 @@ final class ManagerServer {
         ProposalMetrics proposals = new ProposalMetrics(metrics, leadership, System::nanoTime);
         RouteAcks routeAcks = new RouteAcks();
         leaderTasks = new LeaderTasks(member, leadership, ids,
-                new NewCluster(directory, options.name(), options.autolock(), random), proposals::instrument, keys, leaderChanges,
+                new NewCluster(directory, options.name(), options.autolock(), random), proposals::instrument, keys,
+                leaderChanges,
                 routeAcks);
         autolock = new Autolock(member.feed(), keys);
         FeedAppliedState state = new FeedAppliedState(member.feed());
         GrpcTermProbe termProbe = new GrpcTermProbe(member.feed(), channels);
         Decisions decisions = new FeatureLevelGate(leadership,
                 new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe));
-        peerHealth = new PeerHealthMonitor(member.peerId(), member::voters, member::leaderPeerId, member.feed(), termProbe,
-                this::onLeaderKnownChanged);
+        peerHealth =
+                new PeerHealthMonitor(member.peerId(), member::voters, member::leaderPeerId, member.feed(), termProbe,
+                        this::onLeaderKnownChanged);
         RaftView raft = new RaftView(member, member.readBarrier(termProbe));
         CallLogger callLogger = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
         LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);
-        LeaderReads reads = new LeaderReads(leadership, raft, leader, leaderChanges, state, peerHealth, LEADER_WAIT_TIMEOUT);
+        LeaderReads reads =
+                new LeaderReads(leadership, raft, leader, leaderChanges, state, peerHealth, LEADER_WAIT_TIMEOUT);
         watches = new ServiceWatches(state, reads, peerHealth);
         overview = new ClusterWatches(nodeId, reads, raft, peerHealth, ClusterWatches.REFRESH_INTERVAL);
         events = new EventWatches(state, reads, InstantSource.system());
         RaftMembership membership = new RaftMembership(member, decisions);
         LeaveSwarm leaveSwarm =
-                new LeaveSwarm(releaseRequest(nodeId, member), new LocalLeaveActions(), leadership, state, leader, peerHealth);
+                new LeaveSwarm(releaseRequest(nodeId, member), new LocalLeaveActions(), leadership, state, leader,
+                        peerHealth);
         dispatcher = new Dispatcher(nodeId, state, new ReachableLeader(raft, peerHealth),
                 new LeaderReporter(leadership, leader, routeAcks), ids, System::nanoTime);
         AgentQueryRouter agents = new AgentQueryRouter(nodeId, state, dispatcher, channels);
         AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
         UsageQuery usage = new UsageQuery(state, agents, System::nanoTime);
         Forecaster forecaster = new Forecaster(decisions);
-        ServerServiceDefinition control = ServerInterceptors.intercept(withForwarding(callLogger, leader, ControlMethods.of(
-                decisions, reads,
-                new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, agents),
-                new ImportCalls(ids, state::nowMillis),
-                new StackCalls(decisions, reads, ids, state::nowMillis, agents),
-                new FileCalls(ids),
-                new VolumeCalls(),
-                new UsageCalls(state, usage),
-                new NetworkCalls(ids, state),
-                new NodeCalls(decisions, forecaster, new NodeViews(nodeId, raft, leader, peerHealth), raft, membership,
-                        leaveSwarm),
-                new SwarmCalls(reads, raft, leaveSwarm,
-                        new DescribeSwarm(leader, new SwarmView(nodeId, options.httpAddress(), member, raft, peerHealth))),
-                new TrustCalls(decisions, state::nowMillis, new JoinTokens(nodeId, random),
-                        new ClientCertificates(random, InstantSource.system()),
-                        new EncryptionKeys(keys::ring, random)),
-                new StreamCalls(state, streams), events, overview,
-                new ExplainCalls(reads, state::nowMillis, peerHealth))), new RequestLimits());
+        ServerServiceDefinition control = ServerInterceptors.intercept(withForwarding(callLogger, leader,
+                ControlMethods.of(
+                        decisions, reads,
+                        new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, agents),
+                        new ImportCalls(ids, state::nowMillis),
+                        new StackCalls(decisions, reads, ids, state::nowMillis, agents),
+                        new FileCalls(ids),
+                        new VolumeCalls(),
+                        new UsageCalls(state, usage),
+                        new NetworkCalls(ids, state),
+                        new NodeCalls(decisions, forecaster, new NodeViews(nodeId, raft, leader, peerHealth), raft,
+                                membership,
+                                leaveSwarm),
+                        new SwarmCalls(reads, raft, leaveSwarm,
+                                new DescribeSwarm(leader,
+                                        new SwarmView(nodeId, options.httpAddress(), member, raft, peerHealth))),
+                        new TrustCalls(decisions, state::nowMillis, new JoinTokens(nodeId, random),
+                                new ClientCertificates(random, InstantSource.system()),
+                                new EncryptionKeys(keys::ring, random)),
+                        new StreamCalls(state, streams), events, overview,
+                        new ExplainCalls(reads, state::nowMillis, peerHealth))),
+                new RequestLimits());
         ServerServiceDefinition peer = withForwarding(callLogger, leader,
                 new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, routeAcks).bindService());
         EnrolmentService enrolmentService = new EnrolmentService(decisions, random, InstantSource.system());
@@ -207,7 +215,8 @@ final class ManagerServer {
         grpc = new GrpcServer(new InetSocketAddress(options.bindHost(), options.grpcPort()), GrpcTls.server(tls),
                 access, this::notReadyReason,
                 List.of(control, peer, enrolment, dispatcher.service(streams::accept).bindService()));
-        inProcess = new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.callerFromHeader())));
+        inProcess =
+                new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.callerFromHeader())));
         renewal = new CredentialRenewal(directory, tls,
                 request -> leadership.isLeader()
                         ? enrolmentService.renewOwn(request, tls.credentials().identity())
@@ -242,7 +251,8 @@ final class ManagerServer {
      * unusable while its certificate is not valid, as are the servers of other managers that have no valid certificate
      * yet.
      */
-    private CertificateEnroller.IssuedCertificate reissueViaOtherManager(String nodeId, byte[] request) throws IOException {
+    private CertificateEnroller.IssuedCertificate reissueViaOtherManager(String nodeId, byte[] request)
+            throws IOException {
         String lastFailure = "no other manager is known";
         for (String manager : otherManagers.get()) {
             try {
@@ -289,7 +299,8 @@ final class ManagerServer {
         }
     }
 
-    private ServerServiceDefinition withForwarding(CallLogger callLogger, LeaderClient leader, ServerServiceDefinition service) {
+    private ServerServiceDefinition withForwarding(CallLogger callLogger, LeaderClient leader,
+            ServerServiceDefinition service) {
         return ServerInterceptors.interceptForward(service, callLogger,
                 new LeaderForwarding(leadership, leader, leaderChanges, peerHealth, LEADER_WAIT_TIMEOUT));
     }
@@ -404,7 +415,8 @@ final class ManagerServer {
 
     /** Returns the reason why this manager cannot serve; empty if it is ready. */
     private Optional<String> notReadyReason() {
-        return new Readiness(stopping, member.isVoter(member.peerId()), peerHealth.lossReason(), peerHealth.leaderlessSince(),
+        return new Readiness(stopping, member.isVoter(member.peerId()), peerHealth.lossReason(),
+                peerHealth.leaderlessSince(),
                 member.commitIndex() - member.feed().logIndex()).notReadyReason();
     }
 }

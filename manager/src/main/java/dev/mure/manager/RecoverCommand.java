@@ -3,18 +3,18 @@ package dev.mure.manager;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.lifecycle.join.ManagerCertificate;
 import dev.mure.manager.lifecycle.start.AdvertisedAddress;
-import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.start.LastStart;
+import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.start.UsageException;
-import dev.mure.manager.lifecycle.unlock.UnlockKeyOption;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
+import dev.mure.manager.lifecycle.unlock.UnlockKeyOption;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.manager.replication.raft.ForcedRecovery;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
-import dev.mure.manager.replication.encryption.DataKeys;
-import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.NodeRole;
@@ -107,7 +107,8 @@ final class RecoverCommand implements Callable<Integer> {
         PeerTls peers =
                 new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER)), certificate -> false);
         if (forceNewCluster) {
-            NodeAddress newAddress = new NodeAddress(host.orElse(oldAddress.host()), raftPort.orElse(oldAddress.port()));
+            NodeAddress newAddress =
+                    new NodeAddress(host.orElse(oldAddress.host()), raftPort.orElse(oldAddress.port()));
             printSummary(ForcedRecovery.forceNewCluster(settings, settings(directory, newAddress), peers, keys));
             out.println("This manager is the only one. Start it as usual, and join new ones.");
             if (!newAddress.host().equals(oldAddress.host())) {

@@ -152,7 +152,9 @@ final class RestoreCommand implements Callable<Integer> {
             return Optional.empty();
         }
         try {
-            return askPassphrase ? Optional.of(Passphrase.promptForExisting(prompt)) : passphraseFile.map(Passphrase::ofFile);
+            return askPassphrase
+                    ? Optional.of(Passphrase.promptForExisting(prompt))
+                    : passphraseFile.map(Passphrase::ofFile);
         } catch (IllegalArgumentException e) {
             throw new StartupException(Statuses.message(e));
         }

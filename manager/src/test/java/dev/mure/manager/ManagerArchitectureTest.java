@@ -85,7 +85,8 @@ class ManagerArchitectureTest {
     @Test
     void theVaultKnowsNoOtherPackage() {
         noClasses().that().resideInAPackage(in("replication.encryption")).should().dependOnClassesThat(
-                resideInAnyPackage(ROOT + "..").and(resideOutsideOfPackage(in("replication.encryption")))).check(MANAGER);
+                resideInAnyPackage(ROOT + "..").and(resideOutsideOfPackage(in("replication.encryption"))))
+                .check(MANAGER);
     }
 
     @Test

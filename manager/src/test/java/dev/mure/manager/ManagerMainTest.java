@@ -62,7 +62,8 @@ class ManagerMainTest {
     @Test
     void onAWorkersDirectoryNoNewClusterIsAdvised() throws Exception {
         DataDirectory directory = DataDirectory.open(dir.resolve("worker"));
-        new CredentialFile(directory).write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
+        new CredentialFile(directory)
+                .write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
         // A process that got as far as this ends its JVM itself.
         Process manager = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),

@@ -14,7 +14,8 @@ class ReadinessTest {
     @Test
     void aMemberThatKnowsALeaderAndIsUpToDateIsReady() {
         assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 0).notReadyReason()).isEmpty();
-        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), Readiness.MAX_APPLY_LAG).notReadyReason())
+        assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), Readiness.MAX_APPLY_LAG)
+                .notReadyReason())
                 .isEmpty();
     }
 

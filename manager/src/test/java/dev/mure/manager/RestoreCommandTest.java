@@ -189,7 +189,8 @@ class RestoreCommandTest {
     private void write(ClusterTrust trust, Optional<Passphrase> passphrase) throws IOException {
         ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder()
-                        .setPutCluster(Cluster.newBuilder().setId(InMemoryManager.CLUSTER_ID).setEpoch(1).setTrust(trust)))
+                        .setPutCluster(
+                                Cluster.newBuilder().setId(InMemoryManager.CLUSTER_ID).setEpoch(1).setTrust(trust)))
                 .build()).state();
         BackupHeader header = BackupContent.header(state, Instant.ofEpochSecond(1_700_000_000), "9");
         ByteArrayOutputStream content = new ByteArrayOutputStream();

@@ -12,11 +12,11 @@ import dev.mure.manager.lifecycle.join.ManagerEnrolment;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
-import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.RaftBootstrap;
+import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
-import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
 import dev.mure.trust.CertificateAuthority;
@@ -106,15 +106,19 @@ class ReturningManagersTest {
             ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
             KnownPeers listed = new KnownPeers();
             RaftMember raft =
-                    begin.with(new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER), listed::isManager),
-                            listed::isRemoved), channels);
+                    begin.with(
+                            new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER), listed::isManager),
+                                    listed::isRemoved),
+                            channels);
             listed.follow(raft.feed());
-            ManagerServer manager = new ManagerServer(options, directory, tls, keys, raft, channels, this::others, random);
+            ManagerServer manager =
+                    new ManagerServer(options, directory, tls, keys, raft, channels, this::others, random);
             manager.start();
             if (!raft.isVoter(raft.peerId()) || members.isEmpty()) {
                 new JoinableCluster(channels, List.of(members.isEmpty()
                         ? options.grpcAddress()
-                        : members.getFirst().options.grpcAddress())).admit(request(raft), keys, SOON, raft.fatalError());
+                        : members.getFirst().options.grpcAddress()))
+                        .admit(request(raft), keys, SOON, raft.fatalError());
             }
             return new Running(tls, raft, manager);
         }

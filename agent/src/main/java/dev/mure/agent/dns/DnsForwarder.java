@@ -66,7 +66,8 @@ final class DnsForwarder {
         }
 
         void start() {
-            Future<?> timeoutTask = loop.schedule(() -> finish(errorResponse), timeout.toMillis(), TimeUnit.MILLISECONDS);
+            Future<?> timeoutTask =
+                    loop.schedule(() -> finish(errorResponse), timeout.toMillis(), TimeUnit.MILLISECONDS);
             var _ = result.whenComplete((_, _) -> timeoutTask.cancel(false));
             queryNextServer();
         }
@@ -83,7 +84,8 @@ final class DnsForwarder {
                     outstanding.remove(upstream);
                     onResponse(Optional.ofNullable(response));
                 });
-                nextAttempt = Optional.of(loop.schedule(this::queryNextServer, NEXT_SERVER_DELAY.toMillis(), TimeUnit.MILLISECONDS));
+                nextAttempt = Optional
+                        .of(loop.schedule(this::queryNextServer, NEXT_SERVER_DELAY.toMillis(), TimeUnit.MILLISECONDS));
             } else if (outstanding.isEmpty()) {
                 finish(errorResponse);
             }

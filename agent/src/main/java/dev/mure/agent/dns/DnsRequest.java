@@ -59,7 +59,8 @@ final class DnsRequest {
     /** Parses a query. Rejects responses, because two servers could otherwise respond to each other forever. */
     static DnsRequest parse(byte[] bytes) {
         ByteBuf in = Unpooled.wrappedBuffer(bytes);
-        if (bytes.length < HEADER_BYTES || (flags(bytes) & (IS_RESPONSE | OPCODE_MASK)) != 0 || in.getUnsignedShort(4) != 1) {
+        if (bytes.length < HEADER_BYTES || (flags(bytes) & (IS_RESPONSE | OPCODE_MASK)) != 0
+                || in.getUnsignedShort(4) != 1) {
             throw new DecoderException("not a question");
         }
         in.readerIndex(HEADER_BYTES);
@@ -87,7 +88,8 @@ final class DnsRequest {
     }
 
     byte[] pointerResponse(String host, int maxBytes) {
-        return response(DnsRecordType.PTR, matchesType(DnsRecordType.PTR) ? List.of(encodeName(host)) : List.of(), maxBytes);
+        return response(DnsRecordType.PTR, matchesType(DnsRecordType.PTR) ? List.of(encodeName(host)) : List.of(),
+                maxBytes);
     }
 
     private boolean matchesType(DnsRecordType recordType) {

@@ -47,7 +47,8 @@ final class DnsResolver {
             case DnsResult.Host host -> reply.accept(query.pointerResponse(host.name(), maxBytes));
             case DnsResult.NotFound _ -> reply.accept(query.errorResponse(DnsResponseCode.NXDOMAIN));
             case DnsResult.Forward(List<String> servers) -> {
-                var _ = forwarder.forward(loop, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers), message, tcp)
+                var _ = forwarder
+                        .forward(loop, servers.isEmpty() ? upstreams.get() : toSocketAddresses(servers), message, tcp)
                         .thenAccept(response -> reply
                                 .accept(response.orElseGet(() -> query.errorResponse(DnsResponseCode.SERVFAIL))));
             }

@@ -96,7 +96,8 @@ public final class DnsServer implements AutoCloseable {
     /** Returns the host's name servers except this server and other agents, which would cause a forwarding loop. */
     private List<InetSocketAddress> upstreams() {
         return hostServers.stream().filter(server -> !desired.contains(new Listener(server, false))
-                && AddressRange.parse(server.getAddress().getHostAddress()).filter(table::isClusterAddress).isEmpty()).toList();
+                && AddressRange.parse(server.getAddress().getHostAddress()).filter(table::isClusterAddress).isEmpty())
+                .toList();
     }
 
     private void run() {
@@ -123,7 +124,8 @@ public final class DnsServer implements AutoCloseable {
                 : new Bootstrap().group(loops).channel(NioDatagramChannel.class)
                         .handler(new UdpQueryHandler(resolver)))
                 .bind(listener.address()).await();
-        String endpoint = listener.address().getAddress().getHostAddress() + ":" + port + (listener.tcp() ? "/tcp" : "/udp");
+        String endpoint =
+                listener.address().getAddress().getHostAddress() + ":" + port + (listener.tcp() ? "/tcp" : "/udp");
         if (bound.isSuccess()) {
             listening.add(listener);
             failing.remove(listener);

@@ -71,7 +71,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             List<NetworkZone> visible = networks.stream().filter(network -> container.getEndpointsList().stream()
                     .anyMatch(endpoint -> endpoint.getNetworkId().equals(network.id()))).toList();
             container.getEndpointsList().forEach(
-                    endpoint -> callers.put(endpoint.getAddress(), new Caller(visible, "", container.getLocalGateway())));
+                    endpoint -> callers.put(endpoint.getAddress(),
+                            new Caller(visible, "", container.getLocalGateway())));
         }
         for (Route route : routes) {
             Stream.concat(route.getStartingList().stream(), route.getTargetsList().stream())
@@ -81,7 +82,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
                 stackServices.add(route.getServiceName().toLowerCase(Locale.ROOT));
             }
         }
-        localTasks.forEach(task -> addCaller.accept(task.getAddressesList(), stackByServiceId.getOrDefault(task.getServiceId(), "")));
+        localTasks.forEach(task -> addCaller.accept(task.getAddressesList(),
+                stackByServiceId.getOrDefault(task.getServiceId(), "")));
         Map<String, List<String>> servers = new HashMap<>();
         localTasks.stream().filter(task -> task.getSpec().getContainer().getDns().getNameserversCount() > 0)
                 .forEach(task -> task.getAddressesList().forEach(address -> servers.put(address.getAddress(),
@@ -116,7 +118,8 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             return Optional.empty();
         }
         if (!caller.stack.isEmpty()) {
-            List<Member> sameStack = firstMatches(caller, query, member -> member.route().getStack().equals(caller.stack));
+            List<Member> sameStack =
+                    firstMatches(caller, query, member -> member.route().getStack().equals(caller.stack));
             // A service with the same alias must not replace the stack's own service, even if the caller shares no
             // network with the latter.
             if (!sameStack.isEmpty()
@@ -125,7 +128,9 @@ public record DnsTable(List<NetworkZone> networks, Map<String, Caller> callers, 
             }
         }
         List<String> addresses = members.stream().flatMap(member -> member.addresses(query)).distinct().toList();
-        return addresses.isEmpty() && query.kind() == ServiceDnsName.Kind.SLOT ? Optional.empty() : Optional.of(addresses);
+        return addresses.isEmpty() && query.kind() == ServiceDnsName.Kind.SLOT
+                ? Optional.empty()
+                : Optional.of(addresses);
     }
 
     /** Returns the matching services of the caller's first network that has any. */

@@ -12,7 +12,9 @@ final class DnsTcpFraming {
     private DnsTcpFraming() {}
 
     static void addTo(ChannelPipeline pipeline) {
-        pipeline.addLast(new LengthFieldBasedFrameDecoder(DnsRequest.MAX_TCP_BYTES + LENGTH_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES),
+        pipeline.addLast(
+                new LengthFieldBasedFrameDecoder(DnsRequest.MAX_TCP_BYTES + LENGTH_BYTES, 0, LENGTH_BYTES, 0,
+                        LENGTH_BYTES),
                 new LengthFieldPrepender(LENGTH_BYTES));
     }
 }

@@ -25,9 +25,10 @@ final class UdpQueryHandler extends SimpleChannelInboundHandler<DatagramPacket> 
     @Override
     protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
         InetSocketAddress client = packet.sender();
-        resolver.resolve(context.channel().eventLoop(), client, ByteBufUtil.getBytes(packet.content()), false, response -> {
-            var _ = context.writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(response), client));
-        });
+        resolver.resolve(context.channel().eventLoop(), client, ByteBufUtil.getBytes(packet.content()), false,
+                response -> {
+                    var _ = context.writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(response), client));
+                });
     }
 
     /** Leaves the socket open, because all clients share it. */

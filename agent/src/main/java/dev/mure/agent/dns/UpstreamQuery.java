@@ -43,7 +43,8 @@ final class UpstreamQuery {
         ChannelFuture connected = tcp
                 ? bootstrap.channel(NioSocketChannel.class).connect(server)
                 : bootstrap.channel(NioDatagramChannel.class)
-                        .option(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(DnsRequest.MAX_TCP_BYTES))
+                        .option(ChannelOption.RECVBUF_ALLOCATOR,
+                                new FixedRecvByteBufAllocator(DnsRequest.MAX_TCP_BYTES))
                         .connect(server);
         channel = connected.channel();
         connected.addListener(future -> {

@@ -45,7 +45,8 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     }
 
     static Backend engine(EventLoopGroup loop, Optional<Path> socket) {
-        String unreachableMessage = socket.map(path -> "the container engine at " + path + " does not answer: is it started?")
+        String unreachableMessage = socket
+                .map(path -> "the container engine at " + path + " does not answer: is it started?")
                 .orElse("this node has no container engine of its own: its tasks are plain processes, or on another"
                         + " machine");
         return new Backend(loop, socket, BlockingChannel.NO_TIMEOUT, () -> unreachableMessage, _ -> unreachableMessage);

@@ -64,7 +64,9 @@ final class ClientConnection {
                 return Optional.empty();
             }
             ProxyRequest request = ProxyRequest.of(currentRequest.get());
-            return Optional.of(RequestRoute.of(request) == RequestRoute.ENGINE ? request : request.withBody(readBody(currentRequest.get())));
+            return Optional.of(RequestRoute.of(request) == RequestRoute.ENGINE
+                    ? request
+                    : request.withBody(readBody(currentRequest.get())));
         } catch (BlockingChannel.MalformedException e) {
             throw new ApiException(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request: " + e.getMessage());
         }

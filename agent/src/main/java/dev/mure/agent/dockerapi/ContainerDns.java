@@ -29,7 +29,8 @@ final class ContainerDns {
 
     /** True if a container create request sets no name servers and references a user-defined network. */
     static boolean isCandidate(JsonObject container) {
-        return strings(JsonFields.object(container, "HostConfig"), SERVERS_FIELD).isEmpty() && !networks(container).isEmpty();
+        return strings(JsonFields.object(container, "HostConfig"), SERVERS_FIELD).isEmpty()
+                && !networks(container).isEmpty();
     }
 
     /**
@@ -47,7 +48,8 @@ final class ContainerDns {
             return;
         }
         JsonObject hostConfig = JsonFields.object(container, "HostConfig");
-        hostConfig.add(SERVERS_FIELD, toJsonArray(Stream.concat(gateway.stream(), fallback.get().stream()).limit(MAX_SERVERS).toList()));
+        hostConfig.add(SERVERS_FIELD,
+                toJsonArray(Stream.concat(gateway.stream(), fallback.get().stream()).limit(MAX_SERVERS).toList()));
         if (strings(hostConfig, OPTIONS_FIELD).isEmpty()) {
             hostConfig.add(OPTIONS_FIELD, toJsonArray(NEUTRAL_OPTIONS));
         }
@@ -96,7 +98,8 @@ final class ContainerDns {
 
     private static List<String> strings(JsonObject object, String field) {
         return object.get(field) instanceof JsonArray array
-                ? array.asList().stream().map(element -> element.isJsonPrimitive() ? element.getAsString() : "").toList()
+                ? array.asList().stream().map(element -> element.isJsonPrimitive() ? element.getAsString() : "")
+                        .toList()
                 : List.of();
     }
 

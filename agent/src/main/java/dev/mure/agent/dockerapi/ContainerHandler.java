@@ -40,7 +40,8 @@ final class ContainerHandler {
             ContainerDns.inject(container, EngineNetworks.list(backends.engine()), HostResolvers::forContainers);
         }
         replaceSocketMounts(container, proxySocket);
-        return backends.engine().call(container.equals(original.get()) ? request : request.withText(container.toString()));
+        return backends.engine()
+                .call(container.equals(original.get()) ? request : request.withText(container.toString()));
     }
 
     ProxyResponse list(ProxyRequest request) throws ApiException {
@@ -63,7 +64,8 @@ final class ContainerHandler {
 
     ProxyResponse inspect(ProxyRequest request) throws ApiException {
         ProxyResponse response = backends.engine().call(request);
-        if (!EngineNetworks.containsEngineId(response.body(), NETWORK_ID) && !ContainerDns.mayHaveServers(response.body())) {
+        if (!EngineNetworks.containsEngineId(response.body(), NETWORK_ID)
+                && !ContainerDns.mayHaveServers(response.body())) {
             return response;
         }
         EngineNetworks networks = EngineNetworks.list(backends.engine());
@@ -110,7 +112,9 @@ final class ContainerHandler {
         if (hostConfig.get("Binds") instanceof JsonArray binds) {
             for (int i = 0; i < binds.size(); i++) {
                 String[] bind =
-                        binds.get(i) instanceof JsonPrimitive primitive ? primitive.getAsString().split(":", 2) : new String[0];
+                        binds.get(i) instanceof JsonPrimitive primitive
+                                ? primitive.getAsString().split(":", 2)
+                                : new String[0];
                 if (bind.length > 1 && EngineSocket.isStandardPath(bind[0])) {
                     binds.set(i, new JsonPrimitive(proxySocket.get() + ":" + bind[1]));
                 }

@@ -95,7 +95,8 @@ public final class DockerSocketProxy implements AutoCloseable {
 
     private void copyPermissions(Path engineSocket) {
         try {
-            var engineAttributes = Files.getFileAttributeView(engineSocket, PosixFileAttributeView.class).readAttributes();
+            var engineAttributes =
+                    Files.getFileAttributeView(engineSocket, PosixFileAttributeView.class).readAttributes();
             var socketAttributes = Files.getFileAttributeView(socket.path(), PosixFileAttributeView.class);
             socketAttributes.setGroup(engineAttributes.group());
             socketAttributes.setPermissions(engineAttributes.permissions());
@@ -198,7 +199,8 @@ public final class DockerSocketProxy implements AutoCloseable {
             }
             super.decode(context, buffer, out);
             tunnelling = !out.isEmpty() && out.getFirst() instanceof HttpRequest head
-                    && head.decoderResult().isSuccess() && RequestRoute.of(ProxyRequest.of(head)) == RequestRoute.ENGINE;
+                    && head.decoderResult().isSuccess()
+                    && RequestRoute.of(ProxyRequest.of(head)) == RequestRoute.ENGINE;
         }
 
         @Override

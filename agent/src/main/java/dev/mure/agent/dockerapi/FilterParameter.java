@@ -19,7 +19,8 @@ record FilterParameter(Map<String, List<String>> values) {
 
     /** Parses both of Docker's encodings: sets as objects, and the legacy lists. */
     static FilterParameter of(ProxyRequest request) throws ApiException {
-        String json = request.query(PARAMETER).filter(filterValue -> !filterValue.isBlank() && !filterValue.equals("null")).orElse("{}");
+        String json = request.query(PARAMETER)
+                .filter(filterValue -> !filterValue.isBlank() && !filterValue.equals("null")).orElse("{}");
         Map<String, List<String>> values = new LinkedHashMap<>();
         for (Map.Entry<String, JsonElement> filter : JsonFields.parseObject(json).orElseThrow(FilterParameter::invalid)
                 .entrySet()) {

@@ -62,7 +62,9 @@ final class NetworkHandler {
         if (scope.equals("local")) {
             return engineNetwork.filter(EngineNetwork::isLocal).isPresent() ? engine.call(request) : notFound(request);
         }
-        ProxyResponse response = backends.node().isManager() ? callManager(request, engineNetwork) : inspectOnWorker(request, engineNetwork);
+        ProxyResponse response = backends.node().isManager()
+                ? callManager(request, engineNetwork)
+                : inspectOnWorker(request, engineNetwork);
         if (response.isSuccess()) {
             return response.withJson(withLocalState(response.json().getAsJsonObject()));
         }
@@ -71,8 +73,10 @@ final class NetworkHandler {
                 : response;
     }
 
-    private ProxyResponse inspectOnWorker(ProxyRequest request, Optional<EngineNetwork> engineNetwork) throws ApiException {
-        List<MeshNetwork> visible = OverlayViews.visibleOnWorker(backends.overlays().mesh(), EngineNetworks.list(engine));
+    private ProxyResponse inspectOnWorker(ProxyRequest request, Optional<EngineNetwork> engineNetwork)
+            throws ApiException {
+        List<MeshNetwork> visible =
+                OverlayViews.visibleOnWorker(backends.overlays().mesh(), EngineNetworks.list(engine));
         return OverlayNetworks.find(visible, reference(request))
                 .or(() -> engineNetwork.flatMap(bridge -> OverlayNetworks.find(visible, bridge.clusterId())))
                 .map(network -> ProxyResponse.json(HttpResponseStatus.OK, OverlayViews.describe(network)))
@@ -86,7 +90,8 @@ final class NetworkHandler {
             if (bridge.isPresent()) {
                 // The list response omits the containers.
                 JsonObject details =
-                        engine.call(ProxyRequest.get("/networks/" + bridge.get().id())).orThrow().json().getAsJsonObject();
+                        engine.call(ProxyRequest.get("/networks/" + bridge.get().id())).orThrow().json()
+                                .getAsJsonObject();
                 JsonObject containers = JsonFields.object(details, "Containers");
                 if (!containers.isEmpty()) {
                     network.add("Containers", containers);

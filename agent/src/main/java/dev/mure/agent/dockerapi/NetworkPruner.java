@@ -50,7 +50,8 @@ final class NetworkPruner {
         }
         // The engine keeps a network only if it has all labels of this filter, so a second label cannot be added.
         FilterParameter unused = new FilterParameter(Map.of("dangling", List.of("true"), "type", List.of("custom")));
-        EngineNetworks candidates = EngineNetworks.of(engine.call(unused.applyTo(ProxyRequest.get("/networks"))).orThrow());
+        EngineNetworks candidates =
+                EngineNetworks.of(engine.call(unused.applyTo(ProxyRequest.get("/networks"))).orThrow());
         JsonArray deleted = new JsonArray();
         for (EngineNetwork network : select(candidates, filters, ZonedDateTime.now(ZoneId.systemDefault()))) {
             // The engine rejects the removal if a container has attached in the meantime.
@@ -64,7 +65,8 @@ final class NetworkPruner {
     }
 
     /** Selects the networks to remove, for filters that include {@code label!}. */
-    static List<EngineNetwork> select(EngineNetworks unused, FilterParameter filters, ZonedDateTime now) throws ApiException {
+    static List<EngineNetwork> select(EngineNetworks unused, FilterParameter filters, ZonedDateTime now)
+            throws ApiException {
         for (String key : filters.values().keySet()) {
             if (!Set.of("label", WITHOUT_LABEL, "until").contains(key)) {
                 throw new ApiException(HttpResponseStatus.BAD_REQUEST, "invalid filter '" + key + "'");

@@ -47,7 +47,8 @@ final class NetworkResolver {
 
     private String resolve(String reference) throws IOException {
         EngineNetworks engine = EngineNetworks.list(backends.engine());
-        Optional<EngineNetwork> named = engine.all().stream().filter(candidate -> candidate.isNamedBy(reference)).findFirst();
+        Optional<EngineNetwork> named =
+                engine.all().stream().filter(candidate -> candidate.isNamedBy(reference)).findFirst();
         if (named.filter(network -> !network.isOverlayBridge()).isPresent()) {
             return reference;
         }

@@ -14,6 +14,7 @@ import java.time.Duration;
  */
 record ProxyTimeouts(Duration ping, Duration merge, Duration swarm, Duration propagation, Duration bridge) {
 
-    static final ProxyTimeouts DEFAULT = new ProxyTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(15), Duration.ofSeconds(90),
-            Duration.ofSeconds(3), Duration.ofSeconds(30));
+    static final ProxyTimeouts DEFAULT =
+            new ProxyTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(15), Duration.ofSeconds(90),
+                    Duration.ofSeconds(3), Duration.ofSeconds(30));
 }

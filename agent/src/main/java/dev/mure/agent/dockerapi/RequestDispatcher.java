@@ -58,7 +58,8 @@ final class RequestDispatcher implements AutoCloseable {
             case ENGINE -> client.tunnel(request, backends.engine());
             case SWARM -> swarm.forward(request);
             case SERVICE_WRITE -> swarm.forward(networks.namePredefinedNetworks(request));
-            case MEMBERSHIP -> throw ApiException.unavailable(SwarmMembership.rejectionMessage(request.segments().getLast()));
+            case MEMBERSHIP ->
+                    throw ApiException.unavailable(SwarmMembership.rejectionMessage(request.segments().getLast()));
             case PING -> client.respond(system.ping());
             case VERSION -> client.respond(system.version(request));
             case INFO -> client.respond(system.info(request));

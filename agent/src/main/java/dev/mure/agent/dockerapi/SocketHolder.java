@@ -42,7 +42,8 @@ final class SocketHolder {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
         }
-        for (ProcessHandle candidate : ProcessHandle.allProcesses().filter(process -> isHolderOf(path, process)).toList()) {
+        for (ProcessHandle candidate : ProcessHandle.allProcesses().filter(process -> isHolderOf(path, process))
+                .toList()) {
             try {
                 Optional<Socket> socket = copySocket(candidate, path);
                 if (socket.isPresent()) {

@@ -31,7 +31,8 @@ final class SystemHandler {
     ProxyResponse ping() {
         HttpHeaders headers;
         try {
-            headers = backends.engine().withTimeout(backends.timeouts().merge()).call(ProxyRequest.get("/_ping")).headers();
+            headers = backends.engine().withTimeout(backends.timeouts().merge()).call(ProxyRequest.get("/_ping"))
+                    .headers();
         } catch (ApiException e) {
             headers = new DefaultHttpHeaders().set("Content-Type", "text/plain; charset=utf-8");
         }
@@ -54,7 +55,8 @@ final class SystemHandler {
 
     /** Returns the newest API version that both the engine and the managers support. */
     static String commonVersion(String engineVersion) {
-        return Stream.of(engineVersion, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(VERSION_ORDER).orElseThrow();
+        return Stream.of(engineVersion, ApiVersions.NEWEST).filter(version -> !version.isEmpty()).min(VERSION_ORDER)
+                .orElseThrow();
     }
 
     ProxyResponse version(ProxyRequest request) throws ApiException {
@@ -83,7 +85,8 @@ final class SystemHandler {
     private JsonObject managerInfo() {
         try {
             return JsonFields.object(
-                    backends.managerForMerge().call(ProxyRequest.get("/info")).orThrow().json().getAsJsonObject(), SWARM);
+                    backends.managerForMerge().call(ProxyRequest.get("/info")).orThrow().json().getAsJsonObject(),
+                    SWARM);
         } catch (ApiException e) {
             return agentInfo(true, String.valueOf(e.getMessage()));
         }

@@ -66,8 +66,10 @@ public final class FileContentCache {
         List<TaskFile> files = new ArrayList<>();
         for (SecretReference secret : container.getSecretsList()) {
             String description = "secret " + secret.getSecretName();
-            files.add(new TaskFile(description, secret.hasFile() ? Optional.of(secret.getFile()) : Optional.empty(), SECRETS_DIRECTORY,
-                    secret.getEnv(), content(assignment, taskName, description, secret.getSecretId(), secret.getTemplateDriver())));
+            files.add(new TaskFile(description, secret.hasFile() ? Optional.of(secret.getFile()) : Optional.empty(),
+                    SECRETS_DIRECTORY,
+                    secret.getEnv(),
+                    content(assignment, taskName, description, secret.getSecretId(), secret.getTemplateDriver())));
         }
         for (ConfigReference config : container.getConfigsList()) {
             String description = "config " + config.getConfigName();
@@ -83,7 +85,8 @@ public final class FileContentCache {
                 .orElseThrow(() -> new UnusableFileException(description + " was removed"));
         return templateDriver.isEmpty()
                 ? content
-                : new FileTemplateRenderer(assignment, taskName, nodeId, otherId -> Optional.ofNullable(byId.get(otherId)))
+                : new FileTemplateRenderer(assignment, taskName, nodeId,
+                        otherId -> Optional.ofNullable(byId.get(otherId)))
                         .render(description, templateDriver, content);
     }
 }

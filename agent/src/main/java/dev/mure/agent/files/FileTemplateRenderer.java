@@ -27,7 +27,8 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
     /**
      * @param contents the raw content of the task's secrets and configs, by id
      */
-    FileTemplateRenderer(Assignment assignment, String taskName, String nodeId, Function<String, Optional<ByteString>> contents) {
+    FileTemplateRenderer(Assignment assignment, String taskName, String nodeId,
+            Function<String, Optional<ByteString>> contents) {
         this.assignment = assignment;
         this.taskName = taskName;
         this.nodeId = nodeId;

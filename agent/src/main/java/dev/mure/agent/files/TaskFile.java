@@ -12,11 +12,13 @@ import java.util.Optional;
  * @param baseDirectory the directory against which a relative target is resolved
  * @param env the environment variable that holds the content; empty if none
  */
-public record TaskFile(String description, Optional<FileTarget> target, String baseDirectory, String env, ByteString content) {
+public record TaskFile(String description, Optional<FileTarget> target, String baseDirectory, String env,
+        ByteString content) {
 
     /** Returns the file's path in the container. */
     public Optional<String> path() {
-        return target.map(file -> file.getName().startsWith("/") ? file.getName() : baseDirectory + '/' + file.getName());
+        return target
+                .map(file -> file.getName().startsWith("/") ? file.getName() : baseDirectory + '/' + file.getName());
     }
 
     /** Omits the content. */

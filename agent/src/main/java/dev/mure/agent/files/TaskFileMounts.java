@@ -244,9 +244,11 @@ public final class TaskFileMounts implements AutoCloseable {
             String options = SelinuxLabel.isNeeded() ? OPTIONS + ",context=" + SelinuxLabel.LABEL : OPTIONS;
             // Kernels before 6.4 do not support noswap, and may swap the content to disk.
             String noswapError =
-                    ExternalCommand.run("mount", "-t", "tmpfs", "-o", options + ",noswap", "mure-files", directory.toString());
+                    ExternalCommand.run("mount", "-t", "tmpfs", "-o", options + ",noswap", "mure-files",
+                            directory.toString());
             if (!noswapError.isEmpty()) {
-                String fallbackError = ExternalCommand.run("mount", "-t", "tmpfs", "-o", options, "mure-files", directory.toString());
+                String fallbackError =
+                        ExternalCommand.run("mount", "-t", "tmpfs", "-o", options, "mure-files", directory.toString());
                 if (!fallbackError.isEmpty()) {
                     throw new IOException("can't mount a filesystem in memory at " + directory + ": " + fallbackError);
                 }

@@ -1,7 +1,7 @@
 package dev.mure.agent.images;
 
-import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ImageStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -43,12 +43,15 @@ final class ConflictingRoutes {
         Map<HostNetworkState.HostRoute, Set<String>> candidates = new LinkedHashMap<>();
         for (HostNetworkState.HostRoute route : host.routes()) {
             for (DataPath.KernelRoute meshRoute : path.routes()) {
-                boolean moreSpecific = meshRoute.destination().contains(route.destination()) && route.destination().prefix() > meshRoute.destination().prefix();
-                if (!HostNetworkState.isMureOrLoopback(route.device()) && (moreSpecific || (!route.main() && route.destination().overlaps(meshRoute.destination())))) {
+                boolean moreSpecific = meshRoute.destination().contains(route.destination())
+                        && route.destination().prefix() > meshRoute.destination().prefix();
+                if (!HostNetworkState.isMureOrLoopback(route.device())
+                        && (moreSpecific || (!route.main() && route.destination().overlaps(meshRoute.destination())))) {
                     AddressRange overlap = moreSpecific ? route.destination() : meshRoute.destination();
                     long last = overlap.size() - 1;
                     candidates.computeIfAbsent(route, _ -> new TreeSet<>())
-                            .addAll(List.of(overlap.address(Math.min(1, last)), overlap.address(Math.max(0, last - 1))));
+                            .addAll(List.of(overlap.address(Math.min(1, last)),
+                                    overlap.address(Math.max(0, last - 1))));
                 }
             }
         }

@@ -1,8 +1,8 @@
 package dev.mure.agent.network;
 
 import dev.mure.node.AddressRange;
-import dev.mure.node.SubnetLayout;
 import dev.mure.node.Mtu;
+import dev.mure.node.SubnetLayout;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.MeshNode;
@@ -30,7 +30,8 @@ import java.util.stream.Stream;
  * @param targets the addresses behind all virtual IPs
  * @param rejected the reasons why networks cannot exist on this node, by network id
  */
-record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, List<KernelRoute> routes, List<Bridge> bridges, String firewall,
+record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, List<KernelRoute> routes,
+        List<Bridge> bridges, String firewall,
         Set<String> targets, Map<String, String> rejected) {
 
     /**
@@ -132,13 +133,15 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
      * Returns the network's overlap with a foreign route, if any. A network whose bridge already exists came first and
      * has precedence.
      */
-    private static Optional<String> findConflict(MeshNetwork network, SubnetLayout subnetLayout, HostNetworkState host) {
+    private static Optional<String> findConflict(MeshNetwork network, SubnetLayout subnetLayout,
+            HostNetworkState host) {
         return host.link(device(network.getId())).isPresent()
                 ? Optional.empty()
                 : host.foreignRoutes().stream()
                         .filter(route -> route.destination().overlaps(subnetLayout.range()))
                         .findFirst()
-                        .map(route -> subnetLayout.range() + " overlaps " + route.destination() + " (" + route.device() + ")");
+                        .map(route -> subnetLayout.range() + " overlaps " + route.destination() + " (" + route.device()
+                                + ")");
     }
 
     private static DataPath of(NetworkTable table, AddressRange mesh, int nodeNumber, String meshDevice,
@@ -165,8 +168,10 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
                 .toList();
         VirtualIps virtualIps = VirtualIps.of(table);
         OverlayFirewall firewall = new OverlayFirewall(meshDevice, mesh, address, fallbackDnsAddress,
-                otherNodes.stream().map(node -> mesh.address(node.getNumber())).toList(), networks, bridges, virtualIps);
-        return new DataPath(address, fallbackDnsAddress, otherNodes.stream().map(node -> peer(node, mesh, networks)).toList(),
+                otherNodes.stream().map(node -> mesh.address(node.getNumber())).toList(), networks, bridges,
+                virtualIps);
+        return new DataPath(address, fallbackDnsAddress,
+                otherNodes.stream().map(node -> peer(node, mesh, networks)).toList(),
                 List.copyOf(routes), bridges, firewall.render(), virtualIps.targets(), Map.copyOf(rejected));
     }
 
@@ -181,7 +186,8 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
     /** Returns the network's bridge on a node; empty if the subnet has no range for that node. */
     private static Optional<Bridge> bridge(MeshNetwork network, int node) {
         return layoutOf(network).filter(subnetLayout -> node <= subnetLayout.maxNodes())
-                .map(subnetLayout -> new Bridge(network.getId(), network.getName(), device(network.getId()), subnetLayout, node,
+                .map(subnetLayout -> new Bridge(network.getId(), network.getName(), device(network.getId()),
+                        subnetLayout, node,
                         network.getNetwork().getAttachable(), network.getNetwork().getInternal(),
                         requestedMtu(network.getNetwork())));
     }

@@ -3,8 +3,8 @@ package dev.mure.agent.network;
 import dev.mure.agent.network.DataPath.Bridge;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.DockerNetworks;
-import dev.mure.agent.runtime.docker.DockerNetworks.NetworkInfo;
 import dev.mure.agent.runtime.docker.DockerNetworks.BridgeSpec;
+import dev.mure.agent.runtime.docker.DockerNetworks.NetworkInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -100,7 +100,8 @@ final class EngineBridges {
                 removed.add(id);
             }
         }
-        Set<String> takenNames = engineNetworks.stream().map(NetworkInfo::name).collect(Collectors.toCollection(HashSet::new));
+        Set<String> takenNames =
+                engineNetworks.stream().map(NetworkInfo::name).collect(Collectors.toCollection(HashSet::new));
         takenNames.addAll(RESERVED_NAMES);
         boolean created = false;
         for (Bridge bridge : path.bridges()) {
@@ -145,7 +146,8 @@ final class EngineBridges {
         void run() throws ContainerRuntimeException, InterruptedException;
     }
 
-    private static void attempt(String networkId, Map<String, String> failed, Operation operation) throws InterruptedException {
+    private static void attempt(String networkId, Map<String, String> failed, Operation operation)
+            throws InterruptedException {
         try {
             operation.run();
         } catch (ContainerRuntimeException e) {

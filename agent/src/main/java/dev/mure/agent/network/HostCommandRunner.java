@@ -82,7 +82,8 @@ public final class HostCommandRunner implements CommandRunner {
             }
             if (process.exitValue() != 0) {
                 throw new IOException(
-                        name + ": " + failureReason(process.exitValue(), awaitOutput(name, errors), awaitOutput(name, output)));
+                        name + ": " + failureReason(process.exitValue(), awaitOutput(name, errors),
+                                awaitOutput(name, output)));
             }
             return awaitOutput(name, output);
         } finally {
@@ -118,7 +119,8 @@ public final class HostCommandRunner implements CommandRunner {
         return text;
     }
 
-    private static String awaitOutput(String name, CompletableFuture<String> text) throws IOException, InterruptedException {
+    private static String awaitOutput(String name, CompletableFuture<String> text)
+            throws IOException, InterruptedException {
         try {
             return text.get(OUTPUT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {

@@ -83,7 +83,8 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
         boolean unicast = !route.has("type") || string(route, "type").equals("unicast");
         return unicast
                 ? AddressRange.parse(destination.equals("default") ? "0.0.0.0/0" : destination)
-                        .map(range -> new HostRoute(range, string(route, "dev"), string(route, "prefsrc"), !route.has("table")))
+                        .map(range -> new HostRoute(range, string(route, "dev"), string(route, "prefsrc"),
+                                !route.has("table")))
                 : Optional.empty();
     }
 
@@ -123,7 +124,8 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
     /** Returns the routes that do not belong to Mure, whose interface names share a prefix. Excludes default routes. */
     List<HostRoute> foreignRoutes() {
         return routes.stream()
-                .filter(route -> route.destination().prefix() >= MIN_FOREIGN_PREFIX && !isMureOrLoopback(route.device()))
+                .filter(route -> route.destination().prefix() >= MIN_FOREIGN_PREFIX
+                        && !isMureOrLoopback(route.device()))
                 .toList();
     }
 

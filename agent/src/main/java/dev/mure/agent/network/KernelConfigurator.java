@@ -40,7 +40,8 @@ final class KernelConfigurator {
      * @param conflictingRoutes foreign routes that take precedence over Mure's
      * @param startedNanos when the host state was read, per {@link System#nanoTime}
      */
-    record Applied(NetworkTable table, DataPath path, int mtu, Set<String> bridges, List<HostNetworkState.HostRoute> conflictingRoutes,
+    record Applied(NetworkTable table, DataPath path, int mtu, Set<String> bridges,
+            List<HostNetworkState.HostRoute> conflictingRoutes,
             long startedNanos) {}
 
     KernelConfigurator(CommandRunner commands, NodeNetworks.Settings settings) {
@@ -87,9 +88,10 @@ final class KernelConfigurator {
      * empty.
      */
     Optional<Applied> updateVirtualIps(NetworkTable table) throws IOException, InterruptedException {
-        Optional<Cached> recent = cached.filter(previous -> System.nanoTime() - previous.cachedNanos < MAX_CACHE_AGE.toNanos()
-                && previous.applied.table.mesh().equals(table.mesh())
-                && !previous.applied.table.isEquivalentTo(table));
+        Optional<Cached> recent =
+                cached.filter(previous -> System.nanoTime() - previous.cachedNanos < MAX_CACHE_AGE.toNanos()
+                        && previous.applied.table.mesh().equals(table.mesh())
+                        && !previous.applied.table.isEquivalentTo(table));
         if (recent.isEmpty()) {
             return Optional.empty();
         }
@@ -97,7 +99,8 @@ final class KernelConfigurator {
         cached = Optional.empty();
         DataPath path = DataPath.of(table, settings.nodeId(), device, previous.host);
         nftables.replace(path);
-        Applied applied = new Applied(table, path, previous.applied.mtu, previous.applied.bridges, previous.applied.conflictingRoutes, previous.applied.startedNanos);
+        Applied applied = new Applied(table, path, previous.applied.mtu, previous.applied.bridges,
+                previous.applied.conflictingRoutes, previous.applied.startedNanos);
         cached = Optional.of(new Cached(applied, previous.host, previous.cachedNanos));
         return Optional.of(applied);
     }
@@ -126,7 +129,8 @@ final class KernelConfigurator {
      */
     static List<String> ipCommands(DataPath path, List<Bridge> bridges, HostNetworkState host, String device) {
         List<String> changes = new ArrayList<>();
-        List<KernelRoute> desired = Stream.concat(path.routes().stream(), bridges.stream().map(Bridge::localRoute)).toList();
+        List<KernelRoute> desired =
+                Stream.concat(path.routes().stream(), bridges.stream().map(Bridge::localRoute)).toList();
         List<KernelRoute> actual = host.routes().stream()
                 .filter(HostNetworkState.HostRoute::main)
                 .map(route -> new KernelRoute(route.destination(), route.device(), route.source()))
@@ -134,7 +138,8 @@ final class KernelConfigurator {
         desired.stream()
                 .filter(route -> !actual.contains(route))
                 .forEach(route -> changes
-                        .add("route replace " + route.destination() + " dev " + route.device() + " src " + route.source()));
+                        .add("route replace " + route.destination() + " dev " + route.device() + " src "
+                                + route.source()));
         actual.stream()
                 .filter(route -> route.device().equals(device)
                         && desired.stream().noneMatch(other -> other.destination().equals(route.destination())))

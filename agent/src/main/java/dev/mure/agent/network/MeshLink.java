@@ -66,7 +66,8 @@ final class MeshLink {
      */
     int configure(DataPath path, HostNetworkState host) throws IOException, InterruptedException {
         Link link = host.link(device).orElseThrow(() -> new IOException("interface " + device + " is gone"));
-        AppliedConfig desired = new AppliedConfig(link.index(), host.hostAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
+        AppliedConfig desired =
+                new AppliedConfig(link.index(), host.hostAddresses(), config(path.peers(), KEEPALIVE_SECONDS));
         if (!applied.equals(Optional.of(desired))) {
             if (applied.isPresent()) {
                 // Re-enabling the keep-alive sends a packet immediately, from which the peers learn this node's current
@@ -134,7 +135,8 @@ final class MeshLink {
 
         private Optional<NodeAddress> cachedAddress(NodeAddress peer) {
             long now = System.nanoTime();
-            CacheEntry entry = cache.getOrDefault(peer.host(), new CacheEntry(Optional.empty(), now - REFRESH_INTERVAL.toNanos()));
+            CacheEntry entry =
+                    cache.getOrDefault(peer.host(), new CacheEntry(Optional.empty(), now - REFRESH_INTERVAL.toNanos()));
             if (now - entry.refreshedNanos >= REFRESH_INTERVAL.toNanos()) {
                 cache.put(peer.host(), new CacheEntry(entry.address, now));
                 Thread.ofVirtual().name("look-up-" + peer.host()).start(() -> lookUp(peer));

@@ -40,7 +40,8 @@ final class NetworkReadiness implements AutoCloseable {
      * @param conflictingRoutes foreign routes that take precedence over Mure's
      * @param outdated ids of the networks whose bridges must be recreated
      */
-    NetworkMembership membership(List<HostNetworkState.HostRoute> conflictingRoutes, List<String> outdated) throws InterruptedException {
+    NetworkMembership membership(List<HostNetworkState.HostRoute> conflictingRoutes, List<String> outdated)
+            throws InterruptedException {
         try {
             Optional<String> problem = findProblem();
             if (problem.isPresent()) {

@@ -65,7 +65,8 @@ final class NftablesTable {
 
     /** True if the table exists. A firewall reload flushes all tables. */
     private boolean isInstalled() throws IOException, InterruptedException {
-        return commands.run("nft", "list", "tables", "ip").lines().anyMatch(("table ip " + OverlayFirewall.TABLE)::equals);
+        return commands.run("nft", "list", "tables", "ip").lines()
+                .anyMatch(("table ip " + OverlayFirewall.TABLE)::equals);
     }
 
     /** Returns the targets in the installed table, which an earlier agent created. */

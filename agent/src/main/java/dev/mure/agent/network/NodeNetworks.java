@@ -118,8 +118,9 @@ public final class NodeNetworks implements AutoCloseable {
         boolean sameNetworks = table.filter(current -> current.mesh().getNetworksList()
                 .equals(desired.mesh().getNetworksList())).isPresent();
         table = Optional.of(desired);
-        Loops running = loops.orElseGet(() -> new Loops(ReconcileLoop.start("networks", KERNEL_RESYNC_INTERVAL, this::reconcileKernel),
-                ReconcileLoop.start("networks-of-engine", ENGINE_RESYNC_INTERVAL, this::reconcileEngine)));
+        Loops running = loops.orElseGet(
+                () -> new Loops(ReconcileLoop.start("networks", KERNEL_RESYNC_INTERVAL, this::reconcileKernel),
+                        ReconcileLoop.start("networks-of-engine", ENGINE_RESYNC_INTERVAL, this::reconcileEngine)));
         loops = Optional.of(running);
         CompletableFuture<Void> done = running.kernel.nextPass();
         if (!sameNetworks) {
@@ -135,15 +136,19 @@ public final class NodeNetworks implements AutoCloseable {
         readiness.requireLock();
         NetworkTable desired = table.orElseThrow();
         boolean fullReconcile = needsFullReconcile.getAndSet(false);
-        Optional<KernelConfigurator.Applied> fastResult = fullReconcile ? Optional.empty() : kernel.updateVirtualIps(desired);
-        List<HostNetworkState.HostRoute> previous = applied.map(KernelConfigurator.Applied::conflictingRoutes).orElse(List.of());
+        Optional<KernelConfigurator.Applied> fastResult =
+                fullReconcile ? Optional.empty() : kernel.updateVirtualIps(desired);
+        List<HostNetworkState.HostRoute> previous =
+                applied.map(KernelConfigurator.Applied::conflictingRoutes).orElse(List.of());
         KernelConfigurator.Applied result = fastResult.isPresent() ? fastResult.get() : kernel.reconcile(desired);
         applied = Optional.of(result);
         if (!result.conflictingRoutes().equals(previous)) {
-            log.warn("Routes of others that take what is meant for other nodes: {}", result.conflictingRoutes().isEmpty()
-                    ? "none any more"
-                    : result.conflictingRoutes().stream().map(route -> route.destination() + " (" + route.device() + ")")
-                            .collect(Collectors.joining(", ")));
+            log.warn("Routes of others that take what is meant for other nodes: {}",
+                    result.conflictingRoutes().isEmpty()
+                            ? "none any more"
+                            : result.conflictingRoutes().stream()
+                                    .map(route -> route.destination() + " (" + route.device() + ")")
+                                    .collect(Collectors.joining(", ")));
             changeSignal.release();
         }
     }
@@ -178,7 +183,8 @@ public final class NodeNetworks implements AutoCloseable {
      * @throws ContainerRuntimeException with a one-line reason
      */
     public String join(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
-        EngineBridges engineBridges = bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
+        EngineBridges engineBridges =
+                bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
         Deadline deadline = Deadline.after(timeout);
         while (true) {
             CompletableFuture<Void> changeSignal = tableUpdated;
@@ -214,7 +220,8 @@ public final class NodeNetworks implements AutoCloseable {
                 && current.startedNanos() - network.createdNanos() >= 0).isPresent();
     }
 
-    private static void await(CompletableFuture<Void> future, Deadline deadline, String networkId, Supplier<String> error)
+    private static void await(CompletableFuture<Void> future, Deadline deadline, String networkId,
+            Supplier<String> error)
             throws ContainerRuntimeException, InterruptedException {
         try {
             future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
@@ -245,7 +252,8 @@ public final class NodeNetworks implements AutoCloseable {
      * this agent is down. Empty until the mesh exists.
      */
     public List<String> nameServers() {
-        return applied.map(state -> List.of(state.path().address(), state.path().fallbackDnsAddress())).orElse(List.of());
+        return applied.map(state -> List.of(state.path().address(), state.path().fallbackDnsAddress()))
+                .orElse(List.of());
     }
 
     /**

@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  * @param networks all networks of the cluster
  * @param bridges the networks in which this node has a range
  */
-record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String fallbackDnsAddress, List<String> peerAddresses,
+record OverlayFirewall(String meshDevice, AddressRange mesh, String address, String fallbackDnsAddress,
+        List<String> peerAddresses,
         List<SubnetLayout> networks, List<Bridge> bridges, VirtualIps virtualIps) {
 
     static final String TABLE = "mure";
@@ -113,7 +114,8 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
                 delete table ip mure
                 table ip mure {
                 %s%s%s}
-                """.formatted(meshDevice, mesh, address, fallbackDnsAddress, MarkRule.MARK, HairpinLink.DEVICE, sets(), serviceChains(),
+                """.formatted(meshDevice, mesh, address, fallbackDnsAddress, MarkRule.MARK, HairpinLink.DEVICE, sets(),
+                serviceChains(),
                 RULES);
     }
 
@@ -140,7 +142,8 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
     private Stream<String> localTargets() {
         return virtualIps.targets().stream()
                 .filter(task -> AddressRange.parse(task)
-                        .filter(taskAddress -> bridges.stream().anyMatch(bridge -> bridge.nodeRange().contains(taskAddress)))
+                        .filter(taskAddress -> bridges.stream()
+                                .anyMatch(bridge -> bridge.nodeRange().contains(taskAddress)))
                         .isPresent())
                 .sorted();
     }
@@ -165,7 +168,8 @@ record OverlayFirewall(String meshDevice, AddressRange mesh, String address, Str
                     + "; }\n");
             verdicts.add(service.getKey() + " : goto " + chain);
         }
-        chains.add(" chain names { dnat to " + roundRobin(peerAddresses.isEmpty() ? List.of(address) : peerAddresses) + "; }\n");
+        chains.add(" chain names { dnat to " + roundRobin(peerAddresses.isEmpty() ? List.of(address) : peerAddresses)
+                + "; }\n");
         return String.join("", chains) + " map services { type ipv4_addr : verdict;" + elements(verdicts) + " }\n";
     }
 

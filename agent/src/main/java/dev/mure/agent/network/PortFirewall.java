@@ -181,7 +181,8 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
      * Falls back to the tasks on nodes whose agents are down, as when all agents restart concurrently, because their
      * kernels still forward.
      */
-    private static Optional<Forward> findForward(RouteTable routes, Route route, IngressPort port, String nodeId, boolean mesh,
+    private static Optional<Forward> findForward(RouteTable routes, Route route, IngressPort port, String nodeId,
+            boolean mesh,
             PortLocator locator) throws InterruptedException {
         Optional<Forward> forward = findForward(routes, route.getTargetsList(), port, nodeId, mesh, locator);
         return forward.isPresent() ? forward : findForward(routes, route.getAwayList(), port, nodeId, mesh, locator);
@@ -191,12 +192,14 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
      * Prefers this node's tasks, which do not change while its agent is down. Otherwise targets other nodes rather than
      * their tasks, because each node has the current list of its serving tasks.
      */
-    private static Optional<Forward> findForward(RouteTable routes, List<RouteTarget> tasks, IngressPort port, String nodeId,
+    private static Optional<Forward> findForward(RouteTable routes, List<RouteTarget> tasks, IngressPort port,
+            String nodeId,
             boolean mesh, PortLocator locator) throws InterruptedException {
         List<InetAddress> localAddresses = new ArrayList<>();
         for (RouteTarget task : tasks) {
             if (task.getNodeId().equals(nodeId)) {
-                locator.taskAddress(task.getTaskId(), port).map(InetSocketAddress::getAddress).ifPresent(localAddresses::add);
+                locator.taskAddress(task.getTaskId(), port).map(InetSocketAddress::getAddress)
+                        .ifPresent(localAddresses::add);
             }
         }
         // Packets to a loopback address cannot be forwarded.
@@ -204,7 +207,8 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
         if (!addresses(localAddresses).isEmpty()) {
             return Optional.of(new Forward(addresses(localAddresses), port.getTargetPort(), keepsClientAddress(port)));
         }
-        List<String> nodeAddresses = mesh && !port.getClientAddressKept() ? meshAddressesOf(routes, tasks, nodeId) : List.of();
+        List<String> nodeAddresses =
+                mesh && !port.getClientAddressKept() ? meshAddressesOf(routes, tasks, nodeId) : List.of();
         return nodeAddresses.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Forward(nodeAddresses, port.getPublishedPort(), false));
@@ -238,7 +242,8 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
 
     String render() {
         return DELETE_TABLES + "table inet " + TABLE + " {\n"
-                + forwards.entrySet().stream().map(forward -> chain(forward.getKey(), forward.getValue())).collect(Collectors.joining())
+                + forwards.entrySet().stream().map(forward -> chain(forward.getKey(), forward.getValue()))
+                        .collect(Collectors.joining())
                 + set("open", PORT_TYPE, open.entrySet().stream()
                         .filter(port -> port.getValue().isEmpty())
                         .map(port -> port.getKey().toString()))
@@ -256,7 +261,8 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
     private static String chain(Port port, Forward forward) {
         return " chain " + port.chain() + " { ct mark set ct mark | " + HAIRPIN_MARK
                 + (forward.preservesClientAddress ? " meta mark set meta mark & " + CLEAR_HAIRPIN_MASK : "")
-                + " meta l4proto " + port.protocolName() + " dnat ip to " + OverlayFirewall.roundRobin(forward.addresses) + " : " + forward.port
+                + " meta l4proto " + port.protocolName() + " dnat ip to "
+                + OverlayFirewall.roundRobin(forward.addresses) + " : " + forward.port
                 + "; }\n";
     }
 

@@ -37,8 +37,9 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
      */
     private static final String LOCAL_ROUTE_TABLE = "7373";
 
-    private static final List<String> RULE_ARGUMENTS = List.of("fwmark", PortFirewall.LOCAL_MARK + "/" + PortFirewall.LOCAL_MARK,
-            "lookup", LOCAL_ROUTE_TABLE);
+    private static final List<String> RULE_ARGUMENTS =
+            List.of("fwmark", PortFirewall.LOCAL_MARK + "/" + PortFirewall.LOCAL_MARK,
+                    "lookup", LOCAL_ROUTE_TABLE);
 
     private final CommandRunner commands;
     private final MarkRule dockerRule;

@@ -47,7 +47,9 @@ public final class RouteAssembler {
         if (routes.hasMesh()) {
             mesh = routes.getMesh();
         }
-        return routes.getMore() ? Optional.empty() : Optional.of(notifyListeners(new RouteTable(services, removedNodes, mesh)));
+        return routes.getMore()
+                ? Optional.empty()
+                : Optional.of(notifyListeners(new RouteTable(services, removedNodes, mesh)));
     }
 
     private Route expand(Route route) {

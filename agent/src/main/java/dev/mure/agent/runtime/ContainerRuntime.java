@@ -44,7 +44,8 @@ public interface ContainerRuntime extends AutoCloseable {
     List<String> listVolumes() throws ContainerRuntimeException, InterruptedException;
 
     /** Returns the container of a task, if it has one. */
-    Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException;
+    Optional<ExistingContainer> find(NodeScope scope, String taskId)
+            throws ContainerRuntimeException, InterruptedException;
 
     /** True if the process belongs to the container, as far as the host can determine without calling the engine. */
     boolean isProcessOf(ContainerRef container, long pid);
@@ -119,7 +120,8 @@ public interface ContainerRuntime extends AutoCloseable {
      * Waits indefinitely until the health of a running container differs from {@code lastSeen}. Empty if the container
      * is not running. Use one thread per container: a runtime may run the checks only while a caller waits here.
      */
-    Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen) throws ContainerRuntimeException, InterruptedException;
+    Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen)
+            throws ContainerRuntimeException, InterruptedException;
 
     /**
      * Waits indefinitely until an exited container is running again, which means that it was restarted externally.

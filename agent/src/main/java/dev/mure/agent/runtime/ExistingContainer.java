@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param ports the published ports; empty unless the container is running
  * @param imageVolumes the paths of the image's VOLUME instructions, if the runtime has inspected them
  */
-public record ExistingContainer(ContainerRef container, ContainerState state, ContainerHealth health, Optional<String> imageDigest,
+public record ExistingContainer(ContainerRef container, ContainerState state, ContainerHealth health,
+        Optional<String> imageDigest,
         List<PortConfig> ports, List<String> imageVolumes) {
 
     public ExistingContainer {
@@ -21,7 +22,8 @@ public record ExistingContainer(ContainerRef container, ContainerState state, Co
     }
 
     /** Creates an instance whose image declares no volumes. */
-    public ExistingContainer(ContainerRef container, ContainerState state, ContainerHealth health, Optional<String> imageDigest,
+    public ExistingContainer(ContainerRef container, ContainerState state, ContainerHealth health,
+            Optional<String> imageDigest,
             List<PortConfig> ports) {
         this(container, state, health, imageDigest, ports, List.of());
     }

@@ -10,7 +10,8 @@ public interface NetworkAccess {
         if (task.getAddressesCount() == 0) {
             return NetworkAttachments.NONE;
         }
-        throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "this node takes part in no networks");
+        throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                "this node takes part in no networks");
     };
 
     /**

@@ -72,7 +72,8 @@ public record OpenConnections(Path procNet, IntPredicate ports) {
                 .filter(socket -> socket.state.equals(LISTEN_STATE))
                 .map(Socket::port)
                 .collect(Collectors.toSet());
-        return sockets.stream().noneMatch(socket -> OPEN_STATES.contains(socket.state) && listeningPorts.contains(socket.port));
+        return sockets.stream()
+                .noneMatch(socket -> OPEN_STATES.contains(socket.state) && listeningPorts.contains(socket.port));
     }
 
     private List<Socket> sockets() {

@@ -25,7 +25,8 @@ public final class OutputSanitizer {
 
     /** Returns the last non-blank lines, oldest first, each sanitized and truncated. */
     public static List<String> lastLines(List<String> output) {
-        List<String> lines = output.stream().map(OutputSanitizer::stripControls).filter(line -> !line.isBlank()).toList();
+        List<String> lines =
+                output.stream().map(OutputSanitizer::stripControls).filter(line -> !line.isBlank()).toList();
         return lines.subList(Math.max(0, lines.size() - MAX_LINES), lines.size()).stream()
                 .map(line -> truncate(line, MAX_LINE_CHARS))
                 .toList();
@@ -33,7 +34,8 @@ public final class OutputSanitizer {
 
     /** Collapses a health check's output into one short line. */
     public static String oneLine(String output) {
-        return truncate(WHITESPACE.matcher(stripControls(WHITESPACE.matcher(output).replaceAll(" "))).replaceAll(" ").strip(),
+        return truncate(
+                WHITESPACE.matcher(stripControls(WHITESPACE.matcher(output).replaceAll(" "))).replaceAll(" ").strip(),
                 MAX_CHECK_CHARS);
     }
 

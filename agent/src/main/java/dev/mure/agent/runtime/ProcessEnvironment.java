@@ -34,7 +34,8 @@ public final class ProcessEnvironment {
                 return List.of(environ.split("\0", -1));
             }
             boolean exited = !Files.exists(process.resolve("exe")); // Also true for a kernel thread.
-            if (exited || (environ.isEmpty() && !read(process, "cmdline").isEmpty() && ++emptyReads == MAX_EMPTY_READS)) {
+            if (exited
+                    || (environ.isEmpty() && !read(process, "cmdline").isEmpty() && ++emptyReads == MAX_EMPTY_READS)) {
                 return List.of();
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());

@@ -34,7 +34,8 @@ public record SpecSupport(List<String> unsupported, List<String> ignored) {
      */
     public static SpecSupport honouring(Set<String> fields) {
         Map<String, FieldDescriptor> unimplemented = new TreeMap<>();
-        ContainerSpec.getDescriptor().getFields().forEach(field -> unimplemented.put("container." + field.getName(), field));
+        ContainerSpec.getDescriptor().getFields()
+                .forEach(field -> unimplemented.put("container." + field.getName(), field));
         ResourceAmounts.getDescriptor().getFields()
                 .forEach(field -> unimplemented.put("resources.limits." + field.getName(), field));
         Resources.getDescriptor().getFields().stream().filter(field -> field.getJavaType() != JavaType.MESSAGE)

@@ -22,5 +22,6 @@ public interface TaskAccess {
             throws ContainerRuntimeException, IOException, InterruptedException;
 
     /** Starts a command in a running container. */
-    RunningCommand exec(ContainerRef container, TaskCommand command) throws ContainerRuntimeException, InterruptedException;
+    RunningCommand exec(ContainerRef container, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException;
 }

@@ -1,8 +1,8 @@
 package dev.mure.agent.session;
 
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.AgentAnswer;
@@ -64,7 +64,8 @@ public final class QueryHandler {
                 request.hasLogin() ? Optional.of(RegistryLogins.of(request.getLogin())) : Optional.empty(), timeout);
     }
 
-    private ImageFound lookUpImage(LookUpImage request, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+    private ImageFound lookUpImage(LookUpImage request, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
         return ImageFound.newBuilder()
                 .setDigest(runtime.resolveDigest(request.getImage(),
                         request.hasLogin() ? Optional.of(RegistryLogins.of(request.getLogin())) : Optional.empty(),

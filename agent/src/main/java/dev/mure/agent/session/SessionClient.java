@@ -87,7 +87,8 @@ public final class SessionClient {
      * @param nodeProblem the reason why the node cannot run tasks; empty if it can
      * @param containers the standalone containers in attachable networks; empty while they are unknown
      */
-    public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description, List<String> joinAddresses,
+    public SessionClient(String nodeId, String nodeName, Supplier<NodeDescription> description,
+            List<String> joinAddresses,
             ClusterFile cluster,
             TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
             RouteAssembler routes, Function<String, ManagedChannel> dial,
@@ -206,7 +207,9 @@ public final class SessionClient {
         Optional<ManagerMessage> first = stream.receive(settings.welcomeTimeout());
         if (first.isEmpty() || !first.get().hasWelcome()) {
             SessionEndedException cause = new SessionEndedException(
-                    first.isEmpty() ? "no welcome within " + settings.welcomeTimeout().toMillis() + " ms" : "no welcome");
+                    first.isEmpty()
+                            ? "no welcome within " + settings.welcomeTimeout().toMillis() + " ms"
+                            : "no welcome");
             stream.fail(cause);
             throw cause;
         }
@@ -234,10 +237,12 @@ public final class SessionClient {
         adopt(clusterId);
     }
 
-    private void serve(ManagedChannel channel, ManagerStream stream, Duration heartbeat, NodeDescription sentDescription)
+    private void serve(ManagedChannel channel, ManagerStream stream, Duration heartbeat,
+            NodeDescription sentDescription)
             throws SessionEndedException, InterruptedException {
         outbox.reset();
-        Thread sender = Thread.ofVirtual().name("session-sender").start(() -> runSender(stream, heartbeat, sentDescription));
+        Thread sender =
+                Thread.ofVirtual().name("session-sender").start(() -> runSender(stream, heartbeat, sentDescription));
         Thread probe = Thread.ofVirtual().name("session-probe").start(() -> runProbe(channel, stream));
         ExecutorService executor =
                 Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("session-answer").factory());
@@ -330,10 +335,12 @@ public final class SessionClient {
                 boolean changed = !attached.equals(sent);
                 if (report.isEmpty() || changed) {
                     Heartbeat.Builder heartbeatMessage =
-                            Heartbeat.newBuilder().setTrouble(nodeProblem.get()).addAllSpareImages(images.takeCandidates());
+                            Heartbeat.newBuilder().setTrouble(nodeProblem.get())
+                                    .addAllSpareImages(images.takeCandidates());
                     attached.filter(_ -> changed).ifPresent(heartbeatMessage::setContainers);
                     sent = attached;
-                    stream.send(AgentMessage.newBuilder().setHeartbeat(heartbeatMessage).build(), settings.ackTimeout());
+                    stream.send(AgentMessage.newBuilder().setHeartbeat(heartbeatMessage).build(),
+                            settings.ackTimeout());
                 }
                 if (!description.get().equals(sentDescription) || (!tasks.isAdopted() && nodeProblem.get().isEmpty())) {
                     throw new SessionEndedException(

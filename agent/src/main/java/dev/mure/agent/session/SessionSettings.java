@@ -16,7 +16,8 @@ import java.time.Duration;
  * @param linger the time for which a non-urgent status is held back; see {@link StatusOutbox}. Longer than a container
  *     takes to start, because otherwise the RUNNING report would have to wait behind an in-flight STARTING report
  */
-public record SessionSettings(Duration minRetryDelay, Duration maxRoundDelay, Duration welcomeTimeout, Duration probeInterval,
+public record SessionSettings(Duration minRetryDelay, Duration maxRoundDelay, Duration welcomeTimeout,
+        Duration probeInterval,
         Duration probeTimeout, Duration ackTimeout, Duration linger) {
 
     public static SessionSettings defaults() {

@@ -1,7 +1,7 @@
 package dev.mure.agent.session;
 
-import dev.mure.agent.task.StatusSink;
 import dev.mure.agent.task.ReportPriority;
+import dev.mure.agent.task.StatusSink;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskStatus;

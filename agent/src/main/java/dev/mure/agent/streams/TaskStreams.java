@@ -106,7 +106,8 @@ public final class TaskStreams implements AutoCloseable {
                 throws IOException, ContainerRuntimeException, StatusException, InterruptedException;
     }
 
-    private StreamHandler createHandler(ContainerRef container, OpenStream request) throws ContainerRuntimeException, InterruptedException {
+    private StreamHandler createHandler(ContainerRef container, OpenStream request)
+            throws ContainerRuntimeException, InterruptedException {
         return switch (request.getKindCase()) {
             case LOG -> readLog(container, request.getLog());
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
@@ -173,7 +174,8 @@ public final class TaskStreams implements AutoCloseable {
         RunningCommand command =
                 runtime.access().exec(container, request.toBuilder().addEnv(processes.variable()).build());
         return call -> {
-            Thread output = Thread.ofVirtual().name("exec-output-" + id).start(() -> forwardCommandOutput(command, call));
+            Thread output =
+                    Thread.ofVirtual().name("exec-output-" + id).start(() -> forwardCommandOutput(command, call));
             try (command) {
                 for (Optional<TaskInput> input = Optional.ofNullable(call.read()); input.isPresent(); input =
                         Optional.ofNullable(call.read())) {
@@ -188,7 +190,8 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Connects before the manager is called, so that a refused connection is returned immediately. */
-    private StreamHandler connect(ContainerRef container, int port) throws ContainerRuntimeException, InterruptedException {
+    private StreamHandler connect(ContainerRef container, int port)
+            throws ContainerRuntimeException, InterruptedException {
         InetSocketAddress address = runtime.endpoint(container, PortConfig.Protocol.TCP, port)
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                         "port " + port + " of the task can't be reached from its node"));
@@ -202,7 +205,8 @@ public final class TaskStreams implements AutoCloseable {
         return call -> {
             try (connection) {
                 send(call, TaskOutput.getDefaultInstance());
-                Thread output = Thread.ofVirtual().name("forward-output").start(() -> forwardPortOutput(connection, call));
+                Thread output =
+                        Thread.ofVirtual().name("forward-output").start(() -> forwardPortOutput(connection, call));
                 forwardInput(connection, call);
                 output.join();
             }
@@ -225,7 +229,8 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private static void forwardPortOutput(PortConnection connection, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
+    private static void forwardPortOutput(PortConnection connection,
+            BlockingClientCall<AgentStreamMessage, TaskInput> call) {
         try {
             TaskOutput output = connection.read();
             for (; !output.getEnd(); output = connection.read()) {
@@ -240,7 +245,8 @@ public final class TaskStreams implements AutoCloseable {
     }
 
     /** Keeps the stream open if the command has closed its input, because its output still matters. */
-    private static void write(RunningCommand command, TaskInput input) throws ContainerRuntimeException, InterruptedException {
+    private static void write(RunningCommand command, TaskInput input)
+            throws ContainerRuntimeException, InterruptedException {
         try {
             command.write(input);
         } catch (IOException e) {
@@ -248,7 +254,8 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private static void forwardCommandOutput(RunningCommand command, BlockingClientCall<AgentStreamMessage, TaskInput> call) {
+    private static void forwardCommandOutput(RunningCommand command,
+            BlockingClientCall<AgentStreamMessage, TaskInput> call) {
         try {
             try {
                 TaskOutput output = command.read();

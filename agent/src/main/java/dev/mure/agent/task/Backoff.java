@@ -23,8 +23,10 @@ record Backoff(SupervisionSettings settings, int failures, Deadline giveUpAt, De
 
     /** Returns the state after one more failure: the delay doubles, up to the maximum. */
     Backoff next() {
-        long nanos = Math.min(settings.minRetryDelay().toNanos() << Math.min(failures, 20), settings.maxRetryDelay().toNanos());
-        return new Backoff(settings, failures + 1, hasNoFailures() ? Deadline.after(settings.engineTimeout()) : giveUpAt,
+        long nanos = Math.min(settings.minRetryDelay().toNanos() << Math.min(failures, 20),
+                settings.maxRetryDelay().toNanos());
+        return new Backoff(settings, failures + 1,
+                hasNoFailures() ? Deadline.after(settings.engineTimeout()) : giveUpAt,
                 Deadline.after(Duration.ofNanos(nanos)));
     }
 

@@ -1,10 +1,10 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -53,7 +53,8 @@ final class ContainerWatcher implements AutoCloseable {
         this.process = process;
         this.exit = Thread.ofVirtual().name("task-" + container.taskId() + "-end").unstarted(this::awaitExit);
         this.health =
-                Thread.ofVirtual().name("task-" + container.taskId() + "-health").unstarted(() -> awaitHealth(knownHealth));
+                Thread.ofVirtual().name("task-" + container.taskId() + "-health")
+                        .unstarted(() -> awaitHealth(knownHealth));
         this.restart = Thread.ofVirtual().name("task-" + container.taskId() + "-restart").unstarted(this::awaitRestart);
     }
 
@@ -63,7 +64,8 @@ final class ContainerWatcher implements AutoCloseable {
      * @param pid the container's process id
      * @param knownHealth the last known health
      */
-    static ContainerWatcher ofRunning(ContainerRef container, long pid, ContainerHealth knownHealth, ContainerRuntime runtime,
+    static ContainerWatcher ofRunning(ContainerRef container, long pid, ContainerHealth knownHealth,
+            ContainerRuntime runtime,
             SupervisionSettings settings, Listener listener) {
         ContainerWatcher watcher =
                 new ContainerWatcher(container, ProcessHandle.of(pid), knownHealth, runtime, settings, listener);
@@ -77,8 +79,9 @@ final class ContainerWatcher implements AutoCloseable {
     /** Starts watching an exited container. */
     static ContainerWatcher ofExited(ContainerRef container, ContainerRuntime runtime, SupervisionSettings settings,
             Listener listener) {
-        ContainerWatcher watcher = new ContainerWatcher(container, Optional.empty(), new ContainerHealth.None(), runtime, settings,
-                listener);
+        ContainerWatcher watcher =
+                new ContainerWatcher(container, Optional.empty(), new ContainerHealth.None(), runtime, settings,
+                        listener);
         watcher.restart.start();
         return watcher;
     }

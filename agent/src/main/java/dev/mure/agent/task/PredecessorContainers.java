@@ -1,9 +1,9 @@
 package dev.mure.agent.task;
 
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.NeighbourVolume;
 import java.util.Collection;
@@ -39,7 +39,8 @@ public final class PredecessorContainers implements AutoCloseable {
      *
      * @param cleanedUp true if the cleanup was already done when the node joined
      */
-    PredecessorContainers(ContainerRuntime runtime, SupervisionSettings settings, boolean cleanedUp, Runnable onCleanedUp) {
+    PredecessorContainers(ContainerRuntime runtime, SupervisionSettings settings, boolean cleanedUp,
+            Runnable onCleanedUp) {
         this.runtime = runtime;
         this.settings = settings;
         this.cleanedUp = cleanedUp;
@@ -69,7 +70,8 @@ public final class PredecessorContainers implements AutoCloseable {
         return byNode.entrySet().stream()
                 .map(node -> Neighbour.newBuilder()
                         .setNodeId(node.getKey())
-                        .addAllVolumes(node.getValue().stream().flatMap(PredecessorContainers::volumes).distinct().toList())
+                        .addAllVolumes(
+                                node.getValue().stream().flatMap(PredecessorContainers::volumes).distinct().toList())
                         .build())
                 .toList();
     }

@@ -2,8 +2,8 @@ package dev.mure.agent.task;
 
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.OpenConnections;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;

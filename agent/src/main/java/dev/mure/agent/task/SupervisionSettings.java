@@ -12,7 +12,8 @@ import java.time.Duration;
  *     gone
  * @param defaultGrace the time between the stop signal and the kill, unless the spec sets one
  */
-public record SupervisionSettings(Duration minRetryDelay, Duration maxRetryDelay, Duration engineTimeout, Duration exitConfirmationTimeout,
+public record SupervisionSettings(Duration minRetryDelay, Duration maxRetryDelay, Duration engineTimeout,
+        Duration exitConfirmationTimeout,
         Duration defaultGrace) {
 
     public static SupervisionSettings defaults() {

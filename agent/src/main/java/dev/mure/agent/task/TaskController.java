@@ -1,14 +1,14 @@
 package dev.mure.agent.task;
 
 import dev.mure.agent.files.FileContentCache;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus;
@@ -81,7 +81,8 @@ final class TaskController {
      * @param onEnd called on the task's thread, without the lock, when the task has terminated and again when it is
      *     done
      */
-    TaskController(String taskId, NodeScope scope, ContainerRuntime runtime, FileContentCache files, NetworkAccess networks,
+    TaskController(String taskId, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
+            NetworkAccess networks,
             StatusSink statuses,
             SupervisionSettings settings, ContainerState container, Optional<ExistingContainer> found,
             Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd) {
@@ -279,7 +280,8 @@ final class TaskController {
     private TaskSnapshot snapshot() {
         if (deleted) {
             TaskState known = TaskStateOrder.max(observed, TaskState.TASK_STATE_SHUTDOWN);
-            return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container, neverRan, health(), false, permanentFailure);
+            return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container, neverRan, health(), false,
+                    permanentFailure);
         }
         return new TaskSnapshot(assignment.getDesired().getState(), observed, container, neverRan, health(),
                 mayStartAfter.test(predecessor), permanentFailure);
@@ -326,7 +328,8 @@ final class TaskController {
             registryError = reason;
             if (changed && observed == TaskState.TASK_STATE_PREPARING) {
                 reporter.report(
-                        new TaskAction.Report(observed, "preparing", reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
+                        new TaskAction.Report(observed, "preparing", reason, FailureKind.FAILURE_KIND_NONE,
+                                !reason.isEmpty()),
                         container, existing, hasVolume());
             }
         } finally {
@@ -494,7 +497,8 @@ final class TaskController {
     private void watchIfRunning() {
         if (container instanceof ContainerState.Running(long pid) && watcher.isEmpty() && existing.isPresent()) {
             watcher = Optional.of(
-                    ContainerWatcher.ofRunning(existing.get().container(), pid, existing.get().health(), runtime, settings,
+                    ContainerWatcher.ofRunning(existing.get().container(), pid, existing.get().health(), runtime,
+                            settings,
                             new WatcherListener()));
         }
     }
@@ -506,7 +510,8 @@ final class TaskController {
     private void watchIfExited() {
         boolean hasRun = container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
         if (terminated && hasRun && watcher.isEmpty() && existing.isPresent()) {
-            watcher = Optional.of(ContainerWatcher.ofExited(existing.get().container(), runtime, settings, new WatcherListener()));
+            watcher = Optional.of(
+                    ContainerWatcher.ofExited(existing.get().container(), runtime, settings, new WatcherListener()));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.agent.task;
 
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.v1.TaskState;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 package dev.mure.agent.task;
 
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.TaskAction.Report;
 import dev.mure.v1.FailureKind;
@@ -107,7 +107,8 @@ final class TaskStateMachine {
         return switch (health) {
             case ContainerHealth.None _,ContainerHealth.Healthy _ ->
                     advance(observed, TaskState.TASK_STATE_RUNNING, "started", Action.WAIT);
-            case ContainerHealth.Starting _ -> advance(observed, TaskState.TASK_STATE_STARTING, "starting", Action.WAIT);
+            case ContainerHealth.Starting _ ->
+                    advance(observed, TaskState.TASK_STATE_STARTING, "starting", Action.WAIT);
             case ContainerHealth.Unhealthy _ -> TaskAction.of(Action.STOP);
         };
     }
@@ -134,7 +135,8 @@ final class TaskStateMachine {
     private static TaskAction failedToStart(TaskState observed, TaskFailure failure) {
         boolean starting = TaskStateOrder.isAtLeast(observed, TaskState.TASK_STATE_STARTING);
         return TaskAction.of(new Report(starting ? TaskState.TASK_STATE_FAILED : TaskState.TASK_STATE_REJECTED,
-                starting ? "starting" : "preparing", failure.error(), failure.kind(), failure.registryUnavailable()), Action.WAIT);
+                starting ? "starting" : "preparing", failure.error(), failure.kind(), failure.registryUnavailable()),
+                Action.WAIT);
     }
 
     private static TaskAction advance(TaskState observed, TaskState state, String message, Action action) {

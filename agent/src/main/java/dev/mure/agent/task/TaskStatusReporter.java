@@ -95,7 +95,8 @@ final class TaskStatusReporter {
             PendingFailure failure = pendingFailure.get();
             TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
             if (ExecFormatError.isIn(status.getLastOutputList())) {
-                status.setError(truncate(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
+                status.setError(
+                        truncate(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
             }
             statuses.report(taskId, status.build(), ReportPriority.IMMEDIATE);
             pendingFailure = Optional.empty();

@@ -3,13 +3,13 @@ package dev.mure.agent.task;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.UnusableFileException;
-import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NetworkAccess;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RegistryLogins;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
@@ -101,7 +101,8 @@ final class TaskSupervisor implements Runnable {
             task.beginAction(action);
             switch (action) {
                 case LOOK -> task.updateContainer(runtime.find(scope, task.taskId()));
-                case PREPARE -> task.updateContainer(Optional.of(runtime.prepare(scope, request(), task::onRegistryWait)));
+                case PREPARE ->
+                        task.updateContainer(Optional.of(runtime.prepare(scope, request(), task::onRegistryWait)));
                 case START -> start();
                 case STOP -> stop();
                 case REMOVE -> {
@@ -175,16 +176,20 @@ final class TaskSupervisor implements Runnable {
         try {
             return files.filesFor(assignment, taskName(assignment));
         } catch (UnusableFileException e) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, String.valueOf(e.getMessage()), e);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                    String.valueOf(e.getMessage()), e);
         }
     }
 
     private ContainerRequest request() throws ContainerRuntimeException, InterruptedException {
         Assignment assignment = task.assignment();
-        return new ContainerRequest(task.taskId(), assignment.getServiceId(), assignment.getServiceName(), assignment.getRevision(),
+        return new ContainerRequest(task.taskId(), assignment.getServiceId(), assignment.getServiceName(),
+                assignment.getRevision(),
                 assignment.getSlot(), assignment.getSpec(),
                 Optional.of(assignment.getImageDigest()).filter(digest -> !digest.isEmpty()), files(),
-                assignment.hasRegistryLogin() ? Optional.of(RegistryLogins.of(assignment.getRegistryLogin())) : Optional.empty(),
+                assignment.hasRegistryLogin()
+                        ? Optional.of(RegistryLogins.of(assignment.getRegistryLogin()))
+                        : Optional.empty(),
                 assignment.getEndpointPortsList(),
                 networks.attach(assignment), taskName(assignment));
     }

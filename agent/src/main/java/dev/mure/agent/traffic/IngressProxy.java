@@ -1,28 +1,28 @@
 package dev.mure.agent.traffic;
 
-import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.network.PortLocator;
+import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.routes.RouteListener;
 import dev.mure.agent.routes.RouteTable;
-import dev.mure.agent.traffic.tunnel.TunnelServer;
-import dev.mure.agent.traffic.tunnel.TunnelListeners;
-import dev.mure.agent.traffic.tunnel.TunnelOptions;
-import dev.mure.agent.traffic.tunnel.TunnelTls;
-import dev.mure.agent.traffic.tunnel.MeshDialer;
-import dev.mure.agent.traffic.tunnel.TunnelDialer;
-import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
-import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
+import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
-import dev.mure.agent.traffic.ports.TransparentDialer;
-import dev.mure.agent.traffic.ports.PortListeners;
+import dev.mure.agent.traffic.ports.LoadBalancer;
 import dev.mure.agent.traffic.ports.LocalAddresses;
+import dev.mure.agent.traffic.ports.PortListeners;
 import dev.mure.agent.traffic.ports.PortTable;
 import dev.mure.agent.traffic.ports.PublishedPort;
-import dev.mure.agent.traffic.ports.LoadBalancer;
 import dev.mure.agent.traffic.ports.TaskDialer;
 import dev.mure.agent.traffic.ports.TcpProxy;
+import dev.mure.agent.traffic.ports.TransparentDialer;
 import dev.mure.agent.traffic.ports.UdpProxy;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.MeshDialer;
+import dev.mure.agent.traffic.tunnel.TunnelDialer;
+import dev.mure.agent.traffic.tunnel.TunnelListeners;
+import dev.mure.agent.traffic.tunnel.TunnelOptions;
+import dev.mure.agent.traffic.tunnel.TunnelServer;
+import dev.mure.agent.traffic.tunnel.TunnelTls;
 import dev.mure.node.LocalSubnets;
 import dev.mure.trust.NodeTls;
 import dev.mure.v1.ClosedPort;
@@ -80,29 +80,35 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      * @param returnPath the kernel rules that route the tasks' replies back to the agent when it connects from a
      *     client's address
      */
-    public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options, Supplier<List<String>> managers,
+    public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
+            Supplier<List<String>> managers,
             TransparentReturnPath returnPath) {
         this(nodeId, tls, localDialer, options, managers, returnPath, FileDescriptorBudget.ofThisProcess());
     }
 
-    IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options, Supplier<List<String>> managers,
+    IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
+            Supplier<List<String>> managers,
             TransparentReturnPath returnPath, FileDescriptorBudget budget) {
         this.localDialer = localDialer;
         connectionLimiter = new ConnectionLimiter(budget.maxConnections());
         flowLimiter = new FlowLimiter(budget);
         loadBalancer = new LoadBalancer(nodeId);
         Predicate<String> isRemoved = node -> loadBalancer.table().routes().removedNodes().contains(node);
-        tunnelServer = new TunnelServer(loops, TunnelTls.server(tls), localDialer, isRemoved, connectionLimiter, flowLimiter);
+        tunnelServer =
+                new TunnelServer(loops, TunnelTls.server(tls), localDialer, isRemoved, connectionLimiter, flowLimiter);
         tunnelListeners = new TunnelListeners(tunnelServer, options, managers);
         TaskDialer taskDialer = new TaskDialer(nodeId, localDialer, new TunnelDialer(TunnelTls.client(tls), isRemoved),
                 new MeshDialer(nodeId, () -> loadBalancer.table().routes()));
-        TcpProxy tcpProxy = new TcpProxy(loops, NioServerSocketChannel.class, loadBalancer, taskDialer, connectionLimiter);
+        TcpProxy tcpProxy =
+                new TcpProxy(loops, NioServerSocketChannel.class, loadBalancer, taskDialer, connectionLimiter);
         UdpProxy udpProxy = new UdpProxy(loops, loadBalancer, taskDialer, flowLimiter);
         transparentLoops = TransparentDialer.isSupported()
                 ? Optional.of(TransparentDialer.newEventLoops(NettyRuntime.availableProcessors()))
                 : Optional.empty();
-        TcpProxy transparentProxy = transparentLoops.map(group -> new TcpProxy(group, EpollServerSocketChannel.class, loadBalancer,
-                new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter)).orElse(tcpProxy);
+        TcpProxy transparentProxy = transparentLoops
+                .map(group -> new TcpProxy(group, EpollServerSocketChannel.class, loadBalancer,
+                        new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter))
+                .orElse(tcpProxy);
         listeners = new PortListeners(this::desiredPorts, binding -> {
             PublishedPort port = binding.port();
             return port.isUdp()
@@ -140,7 +146,8 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     public void start() throws InterruptedException {
         tunnelListeners.start(TUNNEL_START_TIMEOUT);
         listeners.start();
-        var _ = loops.scheduleAtFixedRate(flowLimiter::closeIdle, FLOW_EXPIRY_INTERVAL.toMillis(), FLOW_EXPIRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = loops.scheduleAtFixedRate(flowLimiter::closeIdle, FLOW_EXPIRY_INTERVAL.toMillis(),
+                FLOW_EXPIRY_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Returns the port of the tunnel server. */

@@ -66,7 +66,8 @@ class DnsServerTest {
         server.listenAt(ADDRESS);
         await().ignoreExceptionsInstanceOf(ConnectException.class).until(() -> {
             client.send(TestDnsClient.encodeQuery("db", DnsRecordType.A));
-            return client.hasResponse() && client.queryOverTcp(TestDnsClient.encodeQuery("db", DnsRecordType.A)).length > 0;
+            return client.hasResponse()
+                    && client.queryOverTcp(TestDnsClient.encodeQuery("db", DnsRecordType.A)).length > 0;
         });
     }
 

@@ -243,7 +243,8 @@ class DockerSocketProxyTest {
     @Test
     void timesOutEveryCallToTheManager(@TempDir Path other) throws IOException {
         Duration shortTimeout = Duration.ofMillis(50);
-        try (ProxyFixture hanging = new ProxyFixture(other, new ProxyTimeouts(shortTimeout, shortTimeout, shortTimeout, NEVER, NEVER))) {
+        try (ProxyFixture hanging =
+                new ProxyFixture(other, new ProxyTimeouts(shortTimeout, shortTimeout, shortTimeout, NEVER, NEVER))) {
             hanging.engine.on("GET /info", 200, "{}").on("GET /events", 200, "");
             hanging.manager().on("*", StubBackend.Call::hang);
             assertThat(hanging.call("GET /_ping")).startsWith("HTTP/1.1 200 ").contains("Swarm: active/manager");

@@ -175,7 +175,8 @@ class NetworkHandlerTest {
 
     @Test
     void leavesAnUnknownNetworkToTheEngine(@TempDir Path other) throws IOException {
-        try (ProxyFixture quick = new ProxyFixture(other, new ProxyTimeouts(NEVER, NEVER, NEVER, Duration.ZERO, NEVER))) {
+        try (ProxyFixture quick =
+                new ProxyFixture(other, new ProxyTimeouts(NEVER, NEVER, NEVER, Duration.ZERO, NEVER))) {
             quick.engine.echo("POST /containers/create");
             String body = "{ 'HostConfig': {'NetworkMode':'typo'} }";
             assertThat(quick.call("POST /containers/create", body)).endsWith(body);

@@ -28,7 +28,8 @@ class NetworkPrunerTest {
              {'Name':'shop','Id':'5','Created':'2026-01-01T00:00:00Z','Labels':{'mure.network':'s1d'}}]""";
 
     private static List<String> select(String filters) throws ApiException {
-        EngineNetworks unused = EngineNetworks.of(ProxyResponse.json(HttpResponseStatus.OK, JsonParser.parseString(UNUSED)));
+        EngineNetworks unused =
+                EngineNetworks.of(ProxyResponse.json(HttpResponseStatus.OK, JsonParser.parseString(UNUSED)));
         return NetworkPruner.select(unused, FilterParameter.of(ProxyRequest.get("/" + filters(filters))), NOW).stream()
                 .map(EngineNetwork::name).toList();
     }

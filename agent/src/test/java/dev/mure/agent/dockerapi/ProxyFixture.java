@@ -45,7 +45,8 @@ final class ProxyFixture implements AutoCloseable {
 
     /** Connects and sends the bytes. */
     SocketChannel send(String bytes) throws IOException {
-        SocketChannel client = SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(DockerSocket.FILE_NAME)));
+        SocketChannel client =
+                SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve(DockerSocket.FILE_NAME)));
         Channels.newOutputStream(client).write(bytes.getBytes(StandardCharsets.UTF_8));
         return client;
     }

@@ -3,8 +3,8 @@ package dev.mure.agent.images;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ImageStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +33,8 @@ class ImageCleanupTest {
         @Override
         public synchronized boolean remove(String image) throws ContainerRuntimeException {
             if (image.equals("broken")) {
-                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "input/output error");
+                throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                        "input/output error");
             }
             return !image.equals("used") && images.remove(image);
         }

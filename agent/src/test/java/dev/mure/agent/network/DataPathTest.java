@@ -58,9 +58,10 @@ class DataPathTest {
     @Test
     void routesDontDependOnHowManyNodesThereAre() {
         Mesh few = mesh(2, network(SHOP, "10.64.0.0/18"));
-        assertThat(of(1, few).routes()).map(way -> way.destination() + " " + way.device() + " " + way.source()).containsExactly(
-                "10.127.240.0/20 mure-wg 10.127.240.1", "10.64.0.0/19 mure-wg 10.127.240.1",
-                "10.64.32.0/19 mure-wg 10.127.240.1");
+        assertThat(of(1, few).routes()).map(way -> way.destination() + " " + way.device() + " " + way.source())
+                .containsExactly(
+                        "10.127.240.0/20 mure-wg 10.127.240.1", "10.64.0.0/19 mure-wg 10.127.240.1",
+                        "10.64.32.0/19 mure-wg 10.127.240.1");
         assertThat(of(1, mesh(100, network(SHOP, "10.64.0.0/18"))).routes()).isEqualTo(of(1, few).routes());
     }
 
@@ -70,7 +71,8 @@ class DataPathTest {
                 network(SHOP, "10.64.0.0/18", Network.newBuilder().setAttachable(true)))).bridges();
         assertThat(bridges).map(Bridge::device).containsExactly("mure-back567890", "mure-shop567890");
         assertThat(bridges).map(Bridge::gateway).containsExactly("10.64.65.1", "10.64.1.1");
-        assertThat(bridges).map(bridge -> bridge.dynamicRange().toString()).containsExactly("10.64.65.1/32", "10.64.1.0/26");
+        assertThat(bridges).map(bridge -> bridge.dynamicRange().toString()).containsExactly("10.64.65.1/32",
+                "10.64.1.0/26");
     }
 
     /** What somebody wants, and what becomes of it where the mesh takes 1420 bytes. */
@@ -122,7 +124,8 @@ class DataPathTest {
         Route web = route(SHOP, "10.64.0.5", "10.64.0.200");
         NetworkTable table = new NetworkTable(mesh, List.of(web));
         Route published = web.toBuilder().addPorts(IngressPort.newBuilder().setPublishedPort(80)).build();
-        assertThat(table.isEquivalentTo(new NetworkTable(mesh, List.of(published, Route.getDefaultInstance())))).isTrue();
+        assertThat(table.isEquivalentTo(new NetworkTable(mesh, List.of(published, Route.getDefaultInstance()))))
+                .isTrue();
         assertThat(table.isEquivalentTo(new NetworkTable(mesh, List.of()))).isFalse();
         assertThat(table.isEquivalentTo(new NetworkTable(mesh(2), List.of(web)))).isFalse();
     }

@@ -43,7 +43,8 @@ class HostNetworkStateTest {
 
     @Test
     void rangesOfOthersAreWhatTheMachineReachesWithoutUs() throws IOException {
-        assertThat(machine().foreignRoutes()).map(way -> way.destination() + " " + way.device()).containsExactly("192.0.2.0/24 eth0",
+        assertThat(machine().foreignRoutes()).map(way -> way.destination() + " " + way.device()).containsExactly(
+                "192.0.2.0/24 eth0",
                 "198.51.100.0/24 eth1", "172.17.0.0/16 docker0", "100.64.0.7/32 tailscale0");
         assertThat(machine().hostAddresses()).contains("192.0.2.1", "198.51.100.1").doesNotContain("10.64.0.129");
     }
@@ -59,7 +60,8 @@ class HostNetworkStateTest {
     @Test
     void onlyWhatDiffersIsChanged() throws IOException {
         NetworkTable table = new NetworkTable(SampleNetworkTables.mesh(2,
-                SampleNetworkTables.network(SampleNetworkTables.SHOP, "10.64.0.0/18", Network.newBuilder())), List.of());
+                SampleNetworkTables.network(SampleNetworkTables.SHOP, "10.64.0.0/18", Network.newBuilder())),
+                List.of());
         DataPath path = DataPath.of(table, "node1", "mure-wg", machine());
         assertThat(KernelConfigurator.ipCommands(path, path.bridges(), machine(), "mure-wg")).containsExactly(
                 "route replace 10.127.240.0/20 dev mure-wg src 10.127.240.1",

@@ -32,7 +32,8 @@ class NetworkCapabilityProbeTest {
         write("proc/self/status", "Name:\tjava\nCapEff:\t" + rights + "\n");
         write("proc/sys/kernel/osrelease", "6.1\n");
         write(file, "kernel/drivers/net/wireguard/wireguard.ko.xz: \n");
-        assertThat(new NetworkCapabilityProbe(root, new Programs(List.of(programs.split(" ", -1)))).findProblem().orElse(null))
+        assertThat(new NetworkCapabilityProbe(root, new Programs(List.of(programs.split(" ", -1)))).findProblem()
+                .orElse(null))
                 .isEqualTo(trouble);
     }
 

@@ -387,7 +387,8 @@ class NodeNetworksTest {
     /** Else it would take packets that are for somebody else. */
     @Test
     void aNetworkIsNotMadeWhereItsAddressesAreTaken() {
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lan.host(1).networks().join(CLASH, SOON))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> lan.host(1).networks().join(CLASH, SOON))
                 .withMessageMatching("network " + CLASH
                         + " is not on this node: 10.9.0.0/16 overlaps 10.9.1.0/24 \\(br-[0-9a-f]+\\)");
     }

@@ -2,8 +2,8 @@ package dev.mure.agent.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.agent.network.PortFirewall.Port;
 import dev.mure.agent.network.PortFirewall.Forward;
+import dev.mure.agent.network.PortFirewall.Port;
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mesh;

@@ -59,7 +59,8 @@ class RouteAssemblerTest {
         book.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("a", 80))
                 .addRemovedNodeIds("n1").build());
         assertThat(book
-                .accept(Routes.newBuilder().setComplete(true).addChanged(route("b", 81)).addRemovedNodeIds("n2").build()))
+                .accept(Routes.newBuilder().setComplete(true).addChanged(route("b", 81)).addRemovedNodeIds("n2")
+                        .build()))
                 .isPresent();
         assertThat(told.get().services()).containsOnlyKeys("b");
         assertThat(told.get().removedNodes()).containsExactly("n2");

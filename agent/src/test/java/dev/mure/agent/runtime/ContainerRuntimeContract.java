@@ -215,7 +215,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     @Test
     void aMissingImageIsTheImagesFault() {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(missingImage()).build();
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> runtime.prepare(scope, request(spec)))
                 .withMessageStartingWith("No such image: " + missingImage())
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
@@ -226,7 +227,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         for (String command : List.of("/not/there", "not-there")) {
             ContainerSpec spec = ContainerSpec.newBuilder().setImage(image()).addCommand(command).build();
             ExistingContainer prepared = runtime.prepare(scope, request(spec));
-            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(prepared.container()))
+            assertThatExceptionOfType(ContainerRuntimeException.class)
+                    .isThrownBy(() -> runtime.start(prepared.container()))
                     .withMessageStartingWith("starting container failed: ")
                     .withMessageContaining(command)
                     .extracting(ContainerRuntimeException::kind)
@@ -344,8 +346,10 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
                 "echo ok >>$F; sleep 2; echo bad >>$F; sleep 3; echo ok >>$F; " + UNTIL_TOLD,
                 HealthConfig.newBuilder());
         assertThat(healthUntil(container, health -> health instanceof ContainerHealth.Healthy)).isNotNull();
-        assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy())).contains(new ContainerHealth.Unhealthy("not ok: bad"));
-        assertThat(runtime.awaitHealth(container, new ContainerHealth.Unhealthy("not ok: bad"))).contains(new ContainerHealth.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy()))
+                .contains(new ContainerHealth.Unhealthy("not ok: bad"));
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Unhealthy("not ok: bad")))
+                .contains(new ContainerHealth.Healthy());
     }
 
     @Test
@@ -357,7 +361,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     @Test
     void theSpecMayChangeTheTimesOfTheImagesCheck() throws Exception {
         ContainerRef container = startWithImagesCheck(UNTIL_TOLD, HealthConfig.newBuilder().setRetries(1));
-        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get().isInstanceOf(ContainerHealth.Unhealthy.class);
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get()
+                .isInstanceOf(ContainerHealth.Unhealthy.class);
     }
 
     @Test
@@ -365,7 +370,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         ContainerRef container = startChecked("read n <$F; n=$((n+1)); echo $n >$F; [ $n -gt 3 ]",
                 "echo 0 >$F; " + UNTIL_TOLD,
                 check -> check.setRetries(1).setStartPeriod(seconds(60)).setStartInterval(check.getInterval()));
-        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
+                .contains(new ContainerHealth.Healthy());
     }
 
     @Test

@@ -195,7 +195,8 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public synchronized Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException {
+    public synchronized Optional<ExistingContainer> find(NodeScope scope, String taskId)
+            throws ContainerRuntimeException {
         failIfTold("find " + taskId);
         return Optional.ofNullable(containers.get(taskId)).filter(fake -> fake.scope.equals(scope))
                 .map(fake -> held(taskId, fake));
@@ -375,7 +376,8 @@ public final class FakeRuntime implements ContainerRuntime {
     private Fake existing(ContainerRef container) throws ContainerRuntimeException {
         Fake fake = containers.get(container.taskId());
         if (fake == null) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER, "No such container: " + container.taskId());
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
+                    "No such container: " + container.taskId());
         }
         return fake;
     }

@@ -95,6 +95,7 @@ class LogCursorTest {
         List<LogLine> pieces = pieces("5 a\n6 b/\n6 c\n1 d\n");
         LogTail tail = new LogTail(lines);
         pieces.forEach(tail::next);
-        assertThat(String.join(" ", texts(read(LogCursor.at(tail.startPosition(), Instant.EPOCH), pieces)))).isEqualTo(wanted);
+        assertThat(String.join(" ", texts(read(LogCursor.at(tail.startPosition(), Instant.EPOCH), pieces))))
+                .isEqualTo(wanted);
     }
 }

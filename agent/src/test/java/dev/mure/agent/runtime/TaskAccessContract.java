@@ -51,7 +51,8 @@ public abstract class TaskAccessContract extends RuntimeTests {
                 + " echo ready; sleep 1000; echo ${#x}) & (while :; do :; done) & wait");
         awaitOutput(idle, "ready");
         awaitOutput(busy, "ready");
-        UsageSample.Reading first = Objects.requireNonNull(runtime.sampleUsage(List.of(busy), SOON).readings().get(busy));
+        UsageSample.Reading first =
+                Objects.requireNonNull(runtime.sampleUsage(List.of(busy), SOON).readings().get(busy));
 
         await().atMost(SOON).untilAsserted(() -> {
             UsageSample now = runtime.sampleUsage(List.of(idle, busy), SOON);

@@ -6,17 +6,17 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.agent.images.ImageCleanup;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.routes.RouteTable;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.session.FakeManager.FakeSession;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.streams.TaskStreams;
-import dev.mure.agent.task.TaskRegistry;
-import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.ReportPriority;
+import dev.mure.agent.task.SupervisionSettings;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.Assignment;
@@ -106,7 +106,8 @@ class SessionClientTest {
     @Test
     void answersWhatManagersAsk() throws Exception {
         runtime.digest("web:1", "sha256:a");
-        runtime.fail("look up web:2", new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:2"));
+        runtime.fail("look up web:2",
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:2"));
         agent(one);
         FakeSession session = manager.session();
         assertThat(session.ask(lookUp(7, "web:1"))).isEqualTo(AgentAnswer.newBuilder()
@@ -302,7 +303,8 @@ class SessionClientTest {
         Agent agent = agent(one);
         manager.session();
         agent.close();
-        runtime.fail("inventory", new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine"));
+        runtime.fail("inventory",
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine"));
         int attempts = manager.attempts();
         agent(one);
         runtime.heal("inventory");

@@ -97,7 +97,8 @@ class StatusOutboxTest {
     @Test
     void lingeringEnds() throws Exception {
         StatusOutbox soon = new StatusOutbox(Duration.ofMillis(1));
-        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(), ReportPriority.DEFERRED);
+        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(),
+                ReportPriority.DEFERRED);
         assertThat(text(soon.awaitReport(LONG))).isEqualTo("1: a PREPARING");
     }
 

@@ -29,7 +29,8 @@ class UsageCollectorTest {
     private Duration cpuTime = Duration.ofHours(1);
     private Duration readingTakes = Duration.ZERO;
     private String trouble = "";
-    private final UsageCollector meter = new UsageCollector(this::counters, () -> running, () -> now.toNanos(), this::busyFor);
+    private final UsageCollector meter =
+            new UsageCollector(this::counters, () -> running, () -> now.toNanos(), this::busyFor);
 
     private UsageSample counters(List<ContainerRef> containers, Duration limit) {
         assertThat(limit).isBetween(Duration.ZERO, LIMIT);

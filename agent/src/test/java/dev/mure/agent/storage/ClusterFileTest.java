@@ -21,7 +21,8 @@ class ClusterFileTest {
     void theClusterIsRemembered() throws Exception {
         try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record()).isEqualTo(ClusterRecord.NONE);
-            file.update(record -> record.withClusterId("c").withAppliedIndex(2, 30).withManagers(List.of("a:1", "b:2")));
+            file.update(
+                    record -> record.withClusterId("c").withAppliedIndex(2, 30).withManagers(List.of("a:1", "b:2")));
             file.flush();
             assertThat(directory.resolve("cluster"))
                     .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nsettled=\n");
@@ -54,6 +55,7 @@ class ClusterFileTest {
     @Test
     void aDamagedClusterFileIsNamed() throws Exception {
         Files.writeString(directory.resolve("cluster"), "epoch=x\n");
-        assertThatIOException().isThrownBy(() -> ClusterFile.open(directory)).withMessageContaining("cluster is damaged");
+        assertThatIOException().isThrownBy(() -> ClusterFile.open(directory))
+                .withMessageContaining("cluster is damaged");
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
@@ -18,7 +18,8 @@ class FailingEngineTest extends SupervisedTasks {
     /** An agent that was restarted while its engine is away, which it may be for long. */
     @Test
     void whatRunsIsLeftAloneUntilTheEngineAnswers() throws Exception {
-        ContainerRuntimeException away = new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine");
+        ContainerRuntimeException away =
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine");
         List<String> calls = List.of("inventory", "find lives", "find ended", "await lives");
         calls.forEach(call -> runtime.fail(call, away));
         runtime.put(SCOPE, "lives", new ContainerState.Running(42));
@@ -47,7 +48,8 @@ class FailingEngineTest extends SupervisedTasks {
     @Test
     void aMissingImageRejectsTheTask() throws Exception {
         table.adopt("cluster");
-        runtime.fail("prepare a", new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:9"));
+        runtime.fail("prepare a",
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:9"));
         order("a", TaskState.TASK_STATE_RUNNING);
 
         awaitState("a", TaskState.TASK_STATE_REJECTED);
@@ -60,7 +62,8 @@ class FailingEngineTest extends SupervisedTasks {
     @Test
     void aRefusedStartFailsTheTaskWhichThenCountsAsEnded() throws Exception {
         table.adopt("cluster");
-        runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "starting container failed: no"));
+        runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                "starting container failed: no"));
         order("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_FAILED);
         table.apply(changed(after("b", "a")));
@@ -70,7 +73,8 @@ class FailingEngineTest extends SupervisedTasks {
     @Test
     void anEngineThatDoesNotAnswerIsTriedAgain() throws Exception {
         table.adopt("cluster");
-        ContainerRuntimeException unreachable = new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer");
+        ContainerRuntimeException unreachable =
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer");
         runtime.fail("start a", unreachable);
         order("a", TaskState.TASK_STATE_RUNNING);
         await().atMost(SOON).until(() -> runtime.calls().stream().filter("start a"::equals).count() > 1);
@@ -90,7 +94,8 @@ class FailingEngineTest extends SupervisedTasks {
         table.close();
         table = newTable(IMPATIENT);
         table.adopt("cluster");
-        ContainerRuntimeException unreachable = new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer");
+        ContainerRuntimeException unreachable =
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer");
         runtime.fail("prepare a", unreachable);
         runtime.fail("find a", unreachable);
         order("a", TaskState.TASK_STATE_RUNNING);
@@ -118,7 +123,8 @@ class FailingEngineTest extends SupervisedTasks {
     void aNetworkThatWasTakenAwayIsMadeAnewBeforeTheStart() throws Exception {
         table.adopt("cluster");
         onMissingNetwork = () -> runtime.heal("start a");
-        runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_NETWORK, "network shop not found"));
+        runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_NETWORK,
+                "network shop not found"));
         run("a");
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "start a");
         assertThat(states("a")).doesNotContain(TaskState.TASK_STATE_FAILED);
@@ -140,7 +146,8 @@ class FailingEngineTest extends SupervisedTasks {
         Process process = new ProcessBuilder("sleep", "100000").start();
         try {
             runtime.put(SCOPE, "a", new ContainerState.Running(process.pid()));
-            runtime.fail("await a", new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer"));
+            runtime.fail("await a",
+                    new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer"));
             table.adopt("cluster");
             order("a", TaskState.TASK_STATE_RUNNING);
             awaitState("a", TaskState.TASK_STATE_RUNNING);
@@ -157,7 +164,8 @@ class FailingEngineTest extends SupervisedTasks {
     void anEngineThatDoesNotSayTheLastLinesDoesNotHoldUpTheStatus() throws Exception {
         table.adopt("cluster");
         runtime.block("logs slow");
-        runtime.fail("logs broken", new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "no logs"));
+        runtime.fail("logs broken",
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "no logs"));
         for (String task : List.of("slow", "broken")) {
             run(task);
             runtime.end(task, new ContainerState.Exited(1, ""));

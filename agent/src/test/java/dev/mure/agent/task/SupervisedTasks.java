@@ -2,9 +2,9 @@ package dev.mure.agent.task;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;

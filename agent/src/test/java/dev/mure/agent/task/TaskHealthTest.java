@@ -3,8 +3,8 @@ package dev.mure.agent.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
 import java.util.List;

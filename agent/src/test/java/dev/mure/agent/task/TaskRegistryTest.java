@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
@@ -97,7 +97,8 @@ class TaskRegistryTest extends SupervisedTasks {
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(80))
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(53).setProtocol(PortConfig.Protocol.UDP))
                 .build()));
-        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 80)).contains(new ContainerRef("a", "container-a"));
+        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 80))
+                .contains(new ContainerRef("a", "container-a"));
         assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 53)).isEmpty();
         assertThat(table.servingContainer("a", PortConfig.Protocol.UDP, 53)).isPresent();
         assertThat(table.servingContainer("b", PortConfig.Protocol.TCP, 80)).isEmpty();
@@ -417,7 +418,8 @@ class TaskRegistryTest extends SupervisedTasks {
     @Test
     void errorsAreCut() throws Exception {
         table.adopt("cluster");
-        runtime.fail("prepare a", new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "x".repeat(5_000)));
+        runtime.fail("prepare a",
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "x".repeat(5_000)));
         order("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_REJECTED);
         assertThat(last("a").getError()).hasSize(1_000).endsWith("…");
@@ -477,7 +479,8 @@ class TaskRegistryTest extends SupervisedTasks {
     @Test
     void aVolumeIsDeletedAsSoonAsNothingKeepsIt() throws Exception {
         table.adopt("cluster");
-        runtime.fail("delete volume data", new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "volume is in use"));
+        runtime.fail("delete volume data",
+                new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "volume is in use"));
         table.apply(Assignments.newBuilder().addVolumesToDelete("data").addVolumesToDelete("log").build());
         // Again while the first order is not done.
         table.apply(Assignments.newBuilder().addVolumesToDelete("data").build());

@@ -8,8 +8,8 @@ import static dev.mure.agent.task.TaskAction.Action.STOP;
 import static dev.mure.agent.task.TaskAction.Action.WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
@@ -28,7 +28,8 @@ class TaskStateMachineTest {
                     new ContainerState.Created(), new ContainerState.Running(7), new ContainerState.Exited(0, ""),
                     new ContainerState.Exited(3, ""), new ContainerState.Lost("gone"));
     private static final List<ContainerHealth> HEALTHS =
-            List.of(new ContainerHealth.None(), new ContainerHealth.Starting(), new ContainerHealth.Healthy(), new ContainerHealth.Unhealthy("bad"));
+            List.of(new ContainerHealth.None(), new ContainerHealth.Starting(), new ContainerHealth.Healthy(),
+                    new ContainerHealth.Unhealthy("bad"));
 
     @ParameterizedTest(name = "{0} seen {1}, container {2}, may start {3}: {4} {5}")
     @CsvSource(nullValues = "-", textBlock = """
@@ -154,17 +155,21 @@ class TaskStateMachineTest {
 
     @Test
     void whatCanNotBePreparedIsRejectedAndWhatCanNotBeStartedFails() {
-        Optional<TaskFailure> fault = Optional.of(new TaskFailure("No such image: a:1", FailureKind.FAILURE_KIND_IMAGE));
+        Optional<TaskFailure> fault =
+                Optional.of(new TaskFailure("No such image: a:1", FailureKind.FAILURE_KIND_IMAGE));
         for (ContainerState container : CONTAINERS) {
             TaskAction rejected =
-                    TaskStateMachine.next(new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_PREPARING, container,
-                            false, new ContainerHealth.None(), true, fault));
-            assertThat(rejected).isEqualTo(TaskAction.of(new TaskAction.Report(TaskState.TASK_STATE_REJECTED, "preparing",
-                    "No such image: a:1", FailureKind.FAILURE_KIND_IMAGE), WAIT));
+                    TaskStateMachine.next(
+                            new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_PREPARING, container,
+                                    false, new ContainerHealth.None(), true, fault));
+            assertThat(rejected)
+                    .isEqualTo(TaskAction.of(new TaskAction.Report(TaskState.TASK_STATE_REJECTED, "preparing",
+                            "No such image: a:1", FailureKind.FAILURE_KIND_IMAGE), WAIT));
 
             TaskAction failed =
-                    TaskStateMachine.next(new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING, container,
-                            false, new ContainerHealth.None(), true, fault));
+                    TaskStateMachine.next(
+                            new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING, container,
+                                    false, new ContainerHealth.None(), true, fault));
             assertThat(failed.report().map(TaskAction.Report::state)).contains(TaskState.TASK_STATE_FAILED);
             assertThat(failed.report().map(TaskAction.Report::message)).contains("starting");
         }
@@ -173,7 +178,8 @@ class TaskStateMachineTest {
     @Test
     void anOrderToStopBreaksOffPreparingAndNothingElse() {
         for (Action action : Action.values()) {
-            assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_SHUTDOWN, action)).isEqualTo(action == PREPARE);
+            assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_SHUTDOWN, action))
+                    .isEqualTo(action == PREPARE);
             assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_REMOVE, action)).isEqualTo(action == PREPARE);
             assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_RUNNING, action)).isFalse();
             assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_NEW, action)).isFalse();
@@ -206,8 +212,10 @@ class TaskStateMachineTest {
                     report -> assertThat(TaskStateOrder.isBefore(facts.observed(), report.state())).as(what).isTrue());
             step.report().ifPresent(_ -> assertThat(facts.isTerminal()).as(what).isFalse());
             // Having reported, it has nothing more to report.
-            step.report().ifPresent(report -> assertThat(TaskStateMachine.next(new TaskSnapshot(facts.desired(), report.state(),
-                    facts.container(), facts.neverRan(), facts.health(), facts.mayStart(), facts.failure())).report())
+            step.report().ifPresent(report -> assertThat(TaskStateMachine
+                    .next(new TaskSnapshot(facts.desired(), report.state(),
+                            facts.container(), facts.neverRan(), facts.health(), facts.mayStart(), facts.failure()))
+                    .report())
                     .as(what)
                     .isEmpty());
         });
@@ -224,7 +232,8 @@ class TaskStateMachineTest {
                                         .flatMap(health -> Stream.of(true, false)
                                                 .flatMap(flag -> faults.stream()
                                                         .flatMap(fault -> Stream.of(true, false)
-                                                                .map(neverRan -> new TaskSnapshot(state(desired), observed,
+                                                                .map(neverRan -> new TaskSnapshot(state(desired),
+                                                                        observed,
                                                                         container, neverRan, health, flag,
                                                                         fault))))))));
     }
@@ -234,8 +243,10 @@ class TaskStateMachineTest {
     }
 
     private static TaskAction.Report failure(ContainerState container, ContainerHealth health) {
-        return TaskStateMachine.next(new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, container,
-                false, health, true, Optional.empty())).report().orElseThrow();
+        return TaskStateMachine
+                .next(new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, container,
+                        false, health, true, Optional.empty()))
+                .report().orElseThrow();
     }
 
     private static TaskState state(String name) {

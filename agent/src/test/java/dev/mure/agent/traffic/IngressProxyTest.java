@@ -391,7 +391,8 @@ class IngressProxyTest {
                 await().atMost(SOON).untilAsserted(() -> assertThat(KernelSocket.open().stream()
                         .filter(one -> !others.contains(one.localPort()))
                         .filter(one -> one.concerns(way.port.getPublishedPort())
-                                || one.concerns(server.address().getPort()) || one.concerns(there.traffic.tunnelPort())))
+                                || one.concerns(server.address().getPort())
+                                || one.concerns(there.traffic.tunnelPort())))
                         .hasSizeGreaterThanOrEqualTo(way.node == there ? 4 : 2)
                         .allSatisfy(one -> assertThat(one.secondsToQuestion())
                                 .hasValueSatisfying(left -> assertThat(left).isLessThanOrEqualTo(60))));

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.traffic.tunnel.TunnelOptions;
-import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Credentials;
@@ -47,15 +47,17 @@ public final class TestNodes implements AutoCloseable {
     private final List<TestNode> nodes = new ArrayList<>();
 
     public NodeTls tls(String nodeId) {
-        return new NodeTls(Credentials.ofFirstManager(authority, new NodeIdentity(nodeId, NodeRole.WORKER, CLUSTER), random,
-                Instant.now()));
+        return new NodeTls(
+                Credentials.ofFirstManager(authority, new NodeIdentity(nodeId, NodeRole.WORKER, CLUSTER), random,
+                        Instant.now()));
     }
 
     public TestNode node(String id) throws InterruptedException {
         return node(id, TransparentReturnPath.NONE, FileDescriptorBudget.ofThisProcess());
     }
 
-    public TestNode node(String id, TransparentReturnPath answers, FileDescriptorBudget files) throws InterruptedException {
+    public TestNode node(String id, TransparentReturnPath answers, FileDescriptorBudget files)
+            throws InterruptedException {
         TestNode node = new TestNode(id, tls(id), answers, files);
         nodes.add(node);
         return node;
@@ -97,7 +99,8 @@ public final class TestNodes implements AutoCloseable {
         /** Done before a task is found. */
         public volatile Runnable search = () -> {};
 
-        private TestNode(String id, NodeTls tls, TransparentReturnPath answers, FileDescriptorBudget files) throws InterruptedException {
+        private TestNode(String id, NodeTls tls, TransparentReturnPath answers, FileDescriptorBudget files)
+                throws InterruptedException {
             this.id = id;
             traffic = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {
                 search.run();

@@ -62,8 +62,9 @@ public final class FlagSpecs {
     }
 
     public FlagSpecs value(String shortName, String name, String label, String description) {
-        spec.addOption(optionBuilder(shortName, name).type(String.class).arity("1").paramLabel(label).description(description)
-                .build());
+        spec.addOption(
+                optionBuilder(shortName, name).type(String.class).arity("1").paramLabel(label).description(description)
+                        .build());
         return this;
     }
 
@@ -73,7 +74,8 @@ public final class FlagSpecs {
     }
 
     public FlagSpecs list(String shortName, String name, String label, String description) {
-        spec.addOption(optionBuilder(shortName, name).type(List.class).auxiliaryTypes(String.class).arity("1").paramLabel(label)
+        spec.addOption(optionBuilder(shortName, name).type(List.class).auxiliaryTypes(String.class).arity("1")
+                .paramLabel(label)
                 .description(description).build());
         return this;
     }

@@ -1,8 +1,8 @@
 package dev.mure.cli.command;
 
 import dev.mure.cli.format.Listing;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 
 /** Declares and applies the flags that all list commands share. */
 public final class FormatFlags {

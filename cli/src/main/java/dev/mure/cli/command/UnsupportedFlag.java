@@ -21,7 +21,8 @@ public record UnsupportedFlag(String name, boolean takesValue, List<String> acce
         if (flags.has(name)) {
             String value = takesValue ? String.valueOf(flags.value(name)) : String.valueOf(flags.isSet(name));
             if (!accepted.contains(value)) {
-                throw new CliUsageException(name + (value.equals("true") ? "" : " " + value) + " is not supported: " + reason);
+                throw new CliUsageException(
+                        name + (value.equals("true") ? "" : " " + value) + " is not supported: " + reason);
             }
         }
     }

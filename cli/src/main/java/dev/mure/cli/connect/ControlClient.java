@@ -3,10 +3,10 @@ package dev.mure.cli.connect;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
@@ -99,8 +99,9 @@ public final class ControlClient {
     /** For what one manager does for itself: if there were others, they would be asked next. */
     public void requireOne(String command) {
         if (managers.count() != 1) {
-            throw new CliUsageException("'" + command + "' is about one manager, and there are several addresses (" + managers
-                    + "): name the one with --host");
+            throw new CliUsageException(
+                    "'" + command + "' is about one manager, and there are several addresses (" + managers
+                            + "): name the one with --host");
         }
     }
 
@@ -136,7 +137,8 @@ public final class ControlClient {
 
     /** The end of a command that can't see any more what becomes of a change that was made. */
     public CommandException lostContact(String why) {
-        return new CommandException(ExitCode.OUTCOME_UNKNOWN, "lost contact with the managers at " + managers + " (" + why
+        return new CommandException(ExitCode.OUTCOME_UNKNOWN, "lost contact with the managers at " + managers + " ("
+                + why
                 + "): what was asked for goes on in the cluster; look at it through another manager or when this one is back");
     }
 
@@ -232,7 +234,9 @@ public final class ControlClient {
                 return lostContact(why);
             }
             return new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + why
-                    + (someoneThere ? "" : "; " + ConnectionAdvice.whereNobodyAnswers(managers.at(0), UnresponsiveManager.LOCAL)));
+                    + (someoneThere
+                            ? ""
+                            : "; " + ConnectionAdvice.whereNobodyAnswers(managers.at(0), UnresponsiveManager.LOCAL)));
         }
 
         private byte[] attempt(Endpoint endpoint) throws IOException {

@@ -33,7 +33,8 @@ final class LocalManager {
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(processes, "[0-9]*")) {
             for (Path directory : directories) {
                 try {
-                    if (Files.readString(directory.resolve("cmdline"), StandardCharsets.ISO_8859_1).contains(MAIN_CLASS)) {
+                    if (Files.readString(directory.resolve("cmdline"), StandardCharsets.ISO_8859_1)
+                            .contains(MAIN_CLASS)) {
                         String user = Files.getOwner(directory).getName();
                         if (user.equals(self)) {
                             return Optional.empty();

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param hosts the addresses of managers, in the syntax of {@code --host}; at least one
  * @param credentials the credentials for {@code tcp://}; null if there are none
  */
-public record ClusterContext(String name, String description, List<String> hosts, @Nullable ClientCredentials credentials) {
+public record ClusterContext(String name, String description, List<String> hosts,
+        @Nullable ClientCredentials credentials) {
     /** Describes a valid name, for error messages. */
     public static final String NAME_RULE =
             "1 to 64 characters, a-z, A-Z, 0-9, '_', '.', '+' and '-', the first a letter or digit";

@@ -1,7 +1,7 @@
 package dev.mure.cli.context;
 
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.TextFile;
 import java.io.IOException;

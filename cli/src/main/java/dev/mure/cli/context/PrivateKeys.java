@@ -19,8 +19,9 @@ public final class PrivateKeys {
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;
 
-    private static final String EXPECTED_KEY_TYPE = "it must be for ECDSA on P-256, as 'openssl ecparam -name prime256v1 -genkey'"
-            + " makes them";
+    private static final String EXPECTED_KEY_TYPE =
+            "it must be for ECDSA on P-256, as 'openssl ecparam -name prime256v1 -genkey'"
+                    + " makes them";
 
     private PrivateKeys() {}
 

@@ -1,8 +1,8 @@
 package dev.mure.cli.format;
 
 import dev.mure.docker.DockerText;
-import dev.mure.node.template.TemplateObject;
 import dev.mure.node.template.GoDuration;
+import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Origin;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.mure.cli.format;
 
-import dev.mure.node.template.TemplateObject;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.node.template.Template;
+import dev.mure.node.template.TemplateObject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

@@ -53,7 +53,8 @@ public final class PortListText {
 
     private static String range(IngressPort first, IngressPort last) {
         String address = first.getOnlyAt().indexOf(':') < 0 ? first.getOnlyAt() : "[" + first.getOnlyAt() + "]";
-        return (address.isEmpty() ? "*" : address) + ":" + range(first.getPublishedPort(), last.getPublishedPort()) + "->"
+        return (address.isEmpty() ? "*" : address) + ":" + range(first.getPublishedPort(), last.getPublishedPort())
+                + "->"
                 + range(first.getTargetPort(), last.getTargetPort()) + "/" + DockerText.of(first.getProtocol());
     }
 

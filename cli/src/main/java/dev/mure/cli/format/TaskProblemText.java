@@ -43,7 +43,8 @@ public final class TaskProblemText {
                 .ofMillis(task.getRestart().getNotBeforeClockMillis() - task.getStatus().getClockMillis())
                 .minus(DockerText.since(task.getStatus().getAt(), now));
         long seconds = (remaining.toMillis() + 999) / 1000;
-        return description + (seconds > 0 ? ", next in " + GoDuration.format(Duration.ofSeconds(seconds)) : ", next is due");
+        return description
+                + (seconds > 0 ? ", next in " + GoDuration.format(Duration.ofSeconds(seconds)) : ", next is due");
     }
 
     private static String crashLoop(Task task) {

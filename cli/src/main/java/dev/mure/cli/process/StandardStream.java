@@ -44,7 +44,8 @@ public final class StandardStream extends OutputStream {
      * @param descriptor the symbolic link that identifies what {@code file} writes to
      */
     static PrintStream wrap(OutputStream file, Path descriptor, boolean throwsOnError, int bufferSize) {
-        return new PrintStream(new BufferedOutputStream(new StandardStream(file, descriptor, throwsOnError), bufferSize),
+        return new PrintStream(
+                new BufferedOutputStream(new StandardStream(file, descriptor, throwsOnError), bufferSize),
                 false, StandardCharsets.UTF_8);
     }
 

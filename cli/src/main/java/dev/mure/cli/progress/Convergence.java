@@ -134,7 +134,8 @@ public final class Convergence {
             return new ConvergenceResult.Done();
         }
         int permanentlyFailed = SlotLines.permanentlyFailedCount(latest);
-        if (permanentlyFailed > 0 && SlotLines.convergedCount(latest) + permanentlyFailed == SlotLines.slotCount(latest)) {
+        if (permanentlyFailed > 0
+                && SlotLines.convergedCount(latest) + permanentlyFailed == SlotLines.slotCount(latest)) {
             return notStable(latest, "nothing starts the others again");
         }
         if (SlotLines.isJob(latest) && latest.getService().getRunningTasks() > 0) {
@@ -148,9 +149,11 @@ public final class Convergence {
     }
 
     private ConvergenceResult notStable(ServiceProgress progress, String reason) {
-        return new ConvergenceResult.Stopped(ExitCode.TIMED_OUT, "service not stable: " + SlotLines.convergedCount(progress) + " out of "
-                + SlotLines.slotCount(progress) + (SlotLines.isJob(progress) ? " tasks are complete, " : " tasks run, ")
-                + reason,
+        return new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
+                "service not stable: " + SlotLines.convergedCount(progress) + " out of "
+                        + SlotLines.slotCount(progress)
+                        + (SlotLines.isJob(progress) ? " tasks are complete, " : " tasks run, ")
+                        + reason,
                 problemLines(progress));
     }
 
@@ -211,8 +214,10 @@ public final class Convergence {
         Verification verification = verification(latest, nowNanos);
         // The verification line already shows that tasks are being monitored.
         boolean showWaitReasons = inProgress && !(verification instanceof ProgressSnapshot.Waiting);
-        return new ProgressSnapshot(rollbackReason, overall, slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(latest, slots),
-                showWaitReasons ? waitReasons.lines(nowNanos) : List.of(), inProgress ? estimateRemaining(latest, nowNanos) : Optional.empty(),
+        return new ProgressSnapshot(rollbackReason, overall,
+                slots > MAX_SLOT_LINES ? List.of() : SlotLines.of(latest, slots),
+                showWaitReasons ? waitReasons.lines(nowNanos) : List.of(),
+                inProgress ? estimateRemaining(latest, nowNanos) : Optional.empty(),
                 verification);
     }
 
@@ -325,6 +330,7 @@ public final class Convergence {
      */
     private boolean isFollowingRollback(ServiceView service) {
         RolloutState state = state(service);
-        return isRollback(state) && (!(goal instanceof ConvergenceGoal.Stable) || isInProgress(state) || !rollbackReason.isEmpty());
+        return isRollback(state)
+                && (!(goal instanceof ConvergenceGoal.Stable) || isInProgress(state) || !rollbackReason.isEmpty());
     }
 }

@@ -28,7 +28,8 @@ public final class LineDisplay implements ProgressDisplay {
     public void show(ProgressSnapshot snapshot) {
         List<String> lines = new ArrayList<>();
         ProgressSnapshot previous = last;
-        if (!snapshot.rollbackReason().isEmpty() && (previous == null || !previous.rollbackReason().equals(snapshot.rollbackReason()))) {
+        if (!snapshot.rollbackReason().isEmpty()
+                && (previous == null || !previous.rollbackReason().equals(snapshot.rollbackReason()))) {
             lines.add("rollback: " + snapshot.rollbackReason());
         }
         if (previous == null || !previous.overall().equals(snapshot.overall())) {

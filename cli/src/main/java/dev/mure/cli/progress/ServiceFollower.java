@@ -32,7 +32,8 @@ public final class ServiceFollower {
         while (true) {
             switch (source.next(POLL_INTERVAL)) {
                 case ProgressSource.Changed(var progress) -> convergence.observe(progress, time.nanoTime());
-                case ProgressSource.Removed() -> throw new CommandException(ExitCode.FAILURE, "the service was removed");
+                case ProgressSource.Removed() ->
+                        throw new CommandException(ExitCode.FAILURE, "the service was removed");
                 case ProgressSource.Failed(var failure) -> throw failure;
                 case ProgressSource.TimedOut() -> {
                     // No update, but timers and countdowns still advance.

@@ -101,7 +101,8 @@ public final class ServiceWatchSource implements ProgressSource {
                         events.put(new Failed(client.lostContact(String.valueOf(e.getMessage()))));
                         return;
                     }
-                    time.sleep(Duration.ofMillis(Math.min(RETRY_DELAY.toMillis() * attempts, MAX_RETRY_DELAY.toMillis())));
+                    time.sleep(
+                            Duration.ofMillis(Math.min(RETRY_DELAY.toMillis() * attempts, MAX_RETRY_DELAY.toMillis())));
                 } catch (InterruptedException interrupted) {
                     return;
                 }

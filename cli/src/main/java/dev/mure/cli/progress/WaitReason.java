@@ -44,14 +44,16 @@ record WaitReason(List<String> tokens) {
     private String format(@Nullable Duration elapsed) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < tokens.size(); i++) {
-            text.append(i == 0 ? "" : " ").append(isCountdown(i) ? formatCountdown(tokens.get(i), elapsed) : tokens.get(i));
+            text.append(i == 0 ? "" : " ")
+                    .append(isCountdown(i) ? formatCountdown(tokens.get(i), elapsed) : tokens.get(i));
         }
         return text.toString();
     }
 
     /** True if the token is a duration that precedes {@code left} or follows {@code in}. */
     private boolean isCountdown(int position) {
-        boolean precedesLeft = position + 1 < tokens.size() && stripPunctuation(tokens.get(position + 1)).equals("left");
+        boolean precedesLeft =
+                position + 1 < tokens.size() && stripPunctuation(tokens.get(position + 1)).equals("left");
         boolean followsIn = position > 0 && tokens.get(position - 1).equals("in");
         return (precedesLeft || followsIn) && isDuration(stripPunctuation(tokens.get(position)));
     }

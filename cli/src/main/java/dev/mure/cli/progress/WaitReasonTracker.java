@@ -39,7 +39,8 @@ final class WaitReasonTracker {
     List<String> lines(long nowNanos) {
         List<String> lines = new ArrayList<>();
         for (WaitReason reason : reasons) {
-            if (nowNanos - firstSeenNanos.getOrDefault(reason.withoutCountdown(), nowNanos) >= DISPLAY_THRESHOLD.toNanos()) {
+            if (nowNanos - firstSeenNanos.getOrDefault(reason.withoutCountdown(), nowNanos) >= DISPLAY_THRESHOLD
+                    .toNanos()) {
                 lines.add(reason.after(Duration.ofNanos(nowNanos - latestNanos)));
             }
         }

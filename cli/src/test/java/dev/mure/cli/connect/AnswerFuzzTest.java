@@ -1,8 +1,8 @@
 package dev.mure.cli.connect;
 
 import dev.mure.cli.process.CommandException;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.fuzz.Fuzz;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
@@ -59,7 +59,8 @@ class AnswerFuzzTest {
     @Test
     void answers() throws IOException {
         ListServicesResponse services = ListServicesResponse.newBuilder().setIndex(7).build();
-        List<byte[]> good = List.of(recorded(StubHttpManager.ok(services)), recorded(StubHttpManager.okInChunks(services)),
+        List<byte[]> good = List.of(recorded(StubHttpManager.ok(services)),
+                recorded(StubHttpManager.okInChunks(services)),
                 recorded(StubHttpManager.error(404, "not_found", "no")), recorded(StubHttpManager.quorumLost("lost")),
                 "SSH-2.0-OpenSSH_9.2\r\n".getBytes(StandardCharsets.US_ASCII));
         Fuzz.allowing(CommandException.class).fuzzBytes(good, Fuzz.runs() / 10, bytes -> {

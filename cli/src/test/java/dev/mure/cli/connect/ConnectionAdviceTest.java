@@ -15,7 +15,8 @@ class ConnectionAdviceTest {
     private Path root;
 
     private String advice(Path directory) {
-        return ConnectionAdvice.whereNobodyAnswers(new Endpoint.UnixSocket(directory.resolve("mure.sock")), new UnresponsiveManager(root));
+        return ConnectionAdvice.whereNobodyAnswers(new Endpoint.UnixSocket(directory.resolve("mure.sock")),
+                new UnresponsiveManager(root));
     }
 
     @Test

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.ListServicesRequest;
@@ -298,8 +298,10 @@ class ControlClientTest {
 
     @Test
     void aLostQuorumIsToldAtOnceInTheManagersWords() throws IOException {
-        StubHttpManager one = tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
-        StubHttpManager two = tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        StubHttpManager one =
+                tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        StubHttpManager two =
+                tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         long before = time.nanoTime();
 
         assertThatExceptionOfType(CommandException.class)
@@ -312,7 +314,8 @@ class ControlClientTest {
 
     @Test
     void aManagerThatIsCutOffDoesNotKeepTheOthersFromAnswering() throws IOException {
-        StubHttpManager cutOff = tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        StubHttpManager cutOff =
+                tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         StubHttpManager electing =
                 tcp().refuse("ListServices", 503, "unavailable", "no leader").answer("ListServices", LISTED);
 

@@ -37,7 +37,8 @@ class TaskProblemTextTest {
         TaskView.Builder task = waiting(2).toBuilder();
         task.getTaskBuilder().getStatusBuilder().clearClockMillis();
 
-        assertThat(TaskProblemText.describe(task.build(), SampleViews.NOW)).isEqualTo("crash loop: 2 restarts in a row");
+        assertThat(TaskProblemText.describe(task.build(), SampleViews.NOW))
+                .isEqualTo("crash loop: 2 restarts in a row");
         assertThat(TaskProblemText.describe(task.build())).isEqualTo("crash loop: 2 restarts in a row");
     }
 
@@ -53,7 +54,8 @@ class TaskProblemTextTest {
     void beginsWithTheReason() {
         assertThat(TaskProblemText.describe(waiting(1).toBuilder().setTrouble("no such image: web:9").build()))
                 .isEqualTo("no such image: web:9");
-        assertThat(TaskProblemText.describe(waiting(4).toBuilder().setTrouble("no such image: web:9").build(), SampleViews.NOW))
+        assertThat(TaskProblemText.describe(waiting(4).toBuilder().setTrouble("no such image: web:9").build(),
+                SampleViews.NOW))
                 .isEqualTo("no such image: web:9; crash loop: 4 restarts in a row, next in 35s");
     }
 

@@ -60,14 +60,16 @@ class ConvergenceTest {
 
     @Test
     void watchesForTheMonitorTimeWhenThereIsNoRollout() {
-        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
+        convergence.observe(
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 7 * SECOND);
 
         assertThat(picture(convergence, 7 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
         assertThat(picture(convergence, 9 * SECOND + 1).verification()).isEqualTo(new ProgressSnapshot.Waiting(3));
         assertThat(convergence.evaluate(12 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
         assertThat(convergence.evaluate(12 * SECOND)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(picture(convergence, 12 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
+        assertThat(picture(convergence, 12 * SECOND).verification())
+                .isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
@@ -77,7 +79,8 @@ class ConvergenceTest {
         assertThat(picture(convergence, 0).overall()).isEqualTo("job progress: 1 out of 2 complete");
         assertThat(convergence.evaluate(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        convergence.observe(jobOfTwo(done, SampleViews.task("b", 2, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "")),
+        convergence.observe(
+                jobOfTwo(done, SampleViews.task("b", 2, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "")),
                 0);
         assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Done());
     }
@@ -93,17 +96,21 @@ class ConvergenceTest {
     @Test
     void saysWhereAPortDoesNotAnswerAlthoughAllRun() {
         ServiceProgress.Builder progress =
-                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)).toBuilder();
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1))
+                        .toBuilder();
         String closed = "port 8080 does not answer on n2: python3 (process 4711) has it";
         progress.getServiceBuilder().setTrouble(closed);
         convergence.observe(progress.build(), 0);
-        assertThat(picture(convergence, 6 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", closed));
+        assertThat(picture(convergence, 6 * SECOND).verification())
+                .isEqualTo(new ProgressSnapshot.Converged("redis", closed));
     }
 
     @Test
     void beginsToWatchAnewWhenATaskFails() {
-        TaskView failed = SampleViews.task("c", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
-        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)), 0);
+        TaskView failed =
+                SampleViews.task("c", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
+        convergence.observe(
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)), 0);
         convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), failed), SECOND);
 
         assertThat(picture(convergence, SECOND).verification()).isEqualTo(new ProgressSnapshot.FailureDetected());
@@ -111,7 +118,8 @@ class ConvergenceTest {
                 .isEqualTo(new SlotLine("3/3", "", 0, "task: non-zero exit (1)"));
         assertThat(convergence.evaluate(10 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
+        convergence.observe(
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 10 * SECOND);
         assertThat(picture(convergence, 10 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
         assertThat(convergence.evaluate(15 * SECOND)).isEqualTo(new ConvergenceResult.Done());
@@ -119,7 +127,8 @@ class ConvergenceTest {
 
     @Test
     void countsTasksOfAnOlderRevisionThatRunTheSame() {
-        ServiceProgress takenBack = progress(4, SampleViews.running(1, 4), SampleViews.running(2, 2), SampleViews.running(3, 2));
+        ServiceProgress takenBack =
+                progress(4, SampleViews.running(1, 4), SampleViews.running(2, 2), SampleViews.running(3, 2));
         ServiceProgress.Builder equal = takenBack.toBuilder();
         equal.getTasksBuilderList().forEach(view -> view.setUpToDate(true));
         convergence.observe(equal.build(), 0);
@@ -134,7 +143,8 @@ class ConvergenceTest {
         convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2)), 0);
         assertThat(convergence.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)),
+        convergence.observe(
+                progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)),
                 100 * SECOND);
         assertThat(convergence.evaluate(105 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
@@ -241,15 +251,19 @@ class ConvergenceTest {
 
     @Test
     void tellsAlsoWhoOnlyScaledThatTheUpdateUnderWayWasRolledBack() {
-        convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
+        convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")),
+                0);
         convergence
                 .observe(
-                        progress(1, SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
-                                .toBuilder().setToRevision(1).setFailure(RolloutFailure.getDefaultInstance()).build()),
+                        progress(1,
+                                SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
+                                        .toBuilder().setToRevision(1).setFailure(RolloutFailure.getDefaultInstance())
+                                        .build()),
                         0);
 
         assertThat(convergence.evaluate(0)).isEqualTo(
-                new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of()));
+                new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
+                        List.of()));
     }
 
     @Test
@@ -292,7 +306,8 @@ class ConvergenceTest {
 
     @Test
     void endsAtOnceWhenNothingWillStartWhatFailed() {
-        TaskView failed = SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
+        TaskView failed =
+                SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
         convergence.observe(job(failed, SampleViews.running(2, 1)), 0);
 
         assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
@@ -303,10 +318,12 @@ class ConvergenceTest {
     @Test
     void saysNothingOfAnEarlierRollbackToWhoOnlyScales() {
         Rollout ended = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed");
-        convergence.observe(progress(2, ended, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
+        convergence.observe(
+                progress(2, ended, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
         assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
+        assertThat(picture(convergence, 5 * SECOND).verification())
+                .isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 }

@@ -15,7 +15,8 @@ class DisplaysTest {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     private final PrintStream out = new PrintStream(bytes, false, StandardCharsets.UTF_8);
 
-    private static ProgressSnapshot picture(int running, ProgressSnapshot.Verification verification, SlotLine... slots) {
+    private static ProgressSnapshot picture(int running, ProgressSnapshot.Verification verification,
+            SlotLine... slots) {
         return new ProgressSnapshot("", "overall progress: " + running + " out of 2 tasks", List.of(slots), List.of(),
                 Optional.empty(),
                 verification);
@@ -39,7 +40,8 @@ class DisplaysTest {
 
         display.show(picture(0, new ProgressSnapshot.NotStarted(), SlotLine.blank("1/2"), SlotLine.blank("2/2")));
         assertThat(shown()).isEqualTo("overall progress: 0 out of 2 tasks\n1/2:  \n2/2:  \n");
-        display.show(picture(0, new ProgressSnapshot.NotStarted(), new SlotLine("1/2", "preparing", 6, ""), SlotLine.blank("2/2")));
+        display.show(picture(0, new ProgressSnapshot.NotStarted(), new SlotLine("1/2", "preparing", 6, ""),
+                SlotLine.blank("2/2")));
         assertThat(shown()).isEmpty();
         display.show(picture(1, new ProgressSnapshot.NotStarted(), running("1/2"), failed));
         assertThat(shown()).isEqualTo("overall progress: 1 out of 2 tasks\n2/2: task: non-zero exit (1)\n");
@@ -82,7 +84,8 @@ class DisplaysTest {
     @Test
     void keepsToTheWidthOfTheTerminal() {
         TerminalDisplay narrow = new TerminalDisplay(out, 40);
-        narrow.show(picture(1, new ProgressSnapshot.Waiting(5), running("1/2"), new SlotLine("2/2", "", 0, "e".repeat(75))));
+        narrow.show(picture(1, new ProgressSnapshot.Waiting(5), running("1/2"),
+                new SlotLine("2/2", "", 0, "e".repeat(75))));
         assertThat(shown().lines()).allMatch(line -> line.replaceAll("\r|\033\\[[0-9]*[AK]", "").length() <= 39)
                 .anyMatch(line -> line.endsWith("1/2: running   [=====================>]"));
 
@@ -128,10 +131,12 @@ class DisplaysTest {
     @Test
     void tellsARollbackFromItsBeginningToItsEnd() {
         ProgressSnapshot begun =
-                new ProgressSnapshot("manually requested rollback", "overall progress: rolling back update: 1 out of 2 tasks",
+                new ProgressSnapshot("manually requested rollback",
+                        "overall progress: rolling back update: 1 out of 2 tasks",
                         List.of(), List.of(), Optional.empty(), new ProgressSnapshot.NotStarted());
         ProgressSnapshot done =
-                new ProgressSnapshot("manually requested rollback", "overall progress: rolling back update: 2 out of 2 tasks",
+                new ProgressSnapshot("manually requested rollback",
+                        "overall progress: rolling back update: 2 out of 2 tasks",
                         List.of(), List.of(), Optional.empty(),
                         new ProgressSnapshot.Converged("web", "rollback: rollback completed"));
         String text = """

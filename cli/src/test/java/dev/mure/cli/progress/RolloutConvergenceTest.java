@@ -37,7 +37,9 @@ class RolloutConvergenceTest {
     @Test
     void countsOnlyTasksOfTheWantedRevision() {
         Rollout rollout = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        update.observe(progress(2, rollout, SampleViews.running(1, 2), SampleViews.running(2, 1), SampleViews.running(3, 1)), 0);
+        update.observe(
+                progress(2, rollout, SampleViews.running(1, 2), SampleViews.running(2, 1), SampleViews.running(3, 1)),
+                0);
 
         assertThat(picture(update, 0).overall()).isEqualTo("overall progress: 1 out of 3 tasks");
         assertThat(picture(update, 0).slots()).containsExactly(new SlotLine("1/3", "running", 9, ""),
@@ -58,7 +60,8 @@ class RolloutConvergenceTest {
         assertThat(picture(update, 60 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(1));
         assertThat(update.evaluate(60 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        update.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
+        update.observe(
+                progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
                 61 * SECOND);
         assertThat(update.evaluate(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
         assertThat(picture(update, 61 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
@@ -67,7 +70,8 @@ class RolloutConvergenceTest {
     @Test
     void waitsForTheRolloutToBegin() {
         Rollout old = SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "an older one");
-        update.observe(progress(3, old, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
+        update.observe(
+                progress(3, old, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
         assertThat(update.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
@@ -144,7 +148,8 @@ class RolloutConvergenceTest {
     void tellsWhatTheLastTaskWaitsForWhileNothingIsWatched() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder progress =
-                progress(2, updating, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)).toBuilder();
+                progress(2, updating, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2))
+                        .toBuilder();
         progress.getRolloutBuilder().addWaitingFor("redis.3 runs on h1, min-healthy: 30s left");
         update.observe(progress.build(), 0);
 
@@ -159,7 +164,8 @@ class RolloutConvergenceTest {
                 SampleViews.running(1, 1)), 0);
 
         assertThat(update.evaluate(0)).isEqualTo(
-                new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x", List.of()));
+                new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x",
+                        List.of()));
     }
 
     private static ConvergenceResult verdict(ConvergenceGoal goal, int currentRevision, Rollout.Builder rollout) {
@@ -207,15 +213,17 @@ class RolloutConvergenceTest {
         Rollout.Builder back = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
                 .toBuilder().setFromRevision(2);
         ConvergenceResult rolledBack =
-                new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed", List.of());
+                new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
+                        List.of());
 
         assertThat(verdict(new ConvergenceGoal.RolledBack(1), 1, back)).isEqualTo(new ConvergenceResult.Done());
         assertThat(verdict(new ConvergenceGoal.Updated(2), 1, back)).isEqualTo(rolledBack);
         assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 1, back)).isEqualTo(new ConvergenceResult.Done());
         assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 1,
                 back.setFailure(RolloutFailure.newBuilder().setSlot(2).setError("task: non-zero exit (1)"))))
-                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
-                        List.of("redis.2: task: non-zero exit (1)")));
+                .isEqualTo(
+                        new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
+                                List.of("redis.2: task: non-zero exit (1)")));
     }
 
     @Test

@@ -54,9 +54,11 @@ class ServiceFollowerTest {
                         progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1))));
 
         assertThat(time.elapsed()).isEqualTo(Duration.ofSeconds(5));
-        assertThat(shown).extracting(ProgressSnapshot::verification).containsSubsequence(new ProgressSnapshot.NotStarted(),
+        assertThat(shown).extracting(ProgressSnapshot::verification).containsSubsequence(
+                new ProgressSnapshot.NotStarted(),
                 new ProgressSnapshot.Waiting(5),
-                new ProgressSnapshot.Waiting(4), new ProgressSnapshot.Waiting(3), new ProgressSnapshot.Waiting(2), new ProgressSnapshot.Waiting(1),
+                new ProgressSnapshot.Waiting(4), new ProgressSnapshot.Waiting(3), new ProgressSnapshot.Waiting(2),
+                new ProgressSnapshot.Waiting(1),
                 new ProgressSnapshot.Converged("redis", ""));
     }
 

@@ -60,7 +60,8 @@ public record CliRun(ExitCode exitCode, String out, String err) {
         try (PrintStream outStream = new PrintStream(out, false, StandardCharsets.UTF_8);
                 PrintStream errStream = new PrintStream(err, false, StandardCharsets.UTF_8)) {
             exitCode = new Mure(
-                    new CliEnvironment(InputStream.nullInputStream(), outStream, errStream, new HashMap<>(variables), time,
+                    new CliEnvironment(InputStream.nullInputStream(), outStream, errStream, new HashMap<>(variables),
+                            time,
                             () -> "request-" + ++ids[0], screen, InterruptHooks.NONE))
                     .run(arguments);
         }

@@ -57,7 +57,8 @@ public final class StubHttpManager implements AutoCloseable {
     public static StubHttpManager onTcp() throws IOException {
         ServerSocketChannel server = ServerSocketChannel.open();
         server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        return new StubHttpManager(server, "http://127.0.0.1:" + ((InetSocketAddress) server.getLocalAddress()).getPort());
+        return new StubHttpManager(server,
+                "http://127.0.0.1:" + ((InetSocketAddress) server.getLocalAddress()).getPort());
     }
 
     /** As {@code --host} takes it. */

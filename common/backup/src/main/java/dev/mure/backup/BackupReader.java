@@ -45,7 +45,8 @@ public final class BackupReader {
                 }
                 remaining -= count;
             }
-            if (remaining != 0 || !MessageDigest.isEqual(raw.readNBytes(BackupFormat.CHECKSUM_BYTES), sha256.digest())) {
+            if (remaining != 0
+                    || !MessageDigest.isEqual(raw.readNBytes(BackupFormat.CHECKSUM_BYTES), sha256.digest())) {
                 throw new UnreadableBackupException("is damaged or cut off: its checksum is wrong");
             }
             if (preamble.header().hasSeal() && !ChunkCodec.Encrypted.isSupported(preamble.header().getSeal())) {

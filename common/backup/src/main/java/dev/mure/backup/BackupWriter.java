@@ -39,7 +39,8 @@ public final class BackupWriter implements Closeable {
     private int buffered;
     private volatile boolean committed;
 
-    private BackupWriter(Path file, Path temporary, BackupFormat.Preamble preamble, ChunkCodec codec) throws IOException {
+    private BackupWriter(Path file, Path temporary, BackupFormat.Preamble preamble, ChunkCodec codec)
+            throws IOException {
         this.file = file;
         this.temporary = temporary;
         this.codec = codec;
@@ -107,8 +108,9 @@ public final class BackupWriter implements Closeable {
         channel.close();
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         committed = true;
-        try (FileChannel directory = FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a directory"),
-                StandardOpenOption.READ)) {
+        try (FileChannel directory =
+                FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a directory"),
+                        StandardOpenOption.READ)) {
             directory.force(true);
         }
     }

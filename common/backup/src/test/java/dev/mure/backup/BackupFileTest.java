@@ -181,7 +181,8 @@ class BackupFileTest {
     }
 
     private static BackupSeal lightSeal() {
-        return ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(LIGHT_KIB).setPasses(1).build();
+        return ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(LIGHT_KIB).setPasses(1)
+                .build();
     }
 
     private Path write(String name, byte[] content, Optional<Passphrase> passphrase) throws IOException {

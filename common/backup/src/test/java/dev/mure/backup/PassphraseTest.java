@@ -31,7 +31,8 @@ class PassphraseTest {
             value = {"correct horse", "'correct horse\n'", "'correct horse\r\n'", "'\uFEFFcorrect horse\r\n\r\n'"})
     void theOnlyLineOfAFileIsIt(String text) throws IOException {
         Path file = Files.writeString(dir.resolve("p"), text);
-        assertThat(Passphrase.ofFile(file).deriveKey(SEAL)).isEqualTo(Passphrase.of("x", "correct horse").deriveKey(SEAL));
+        assertThat(Passphrase.ofFile(file).deriveKey(SEAL))
+                .isEqualTo(Passphrase.of("x", "correct horse").deriveKey(SEAL));
     }
 
     @ParameterizedTest

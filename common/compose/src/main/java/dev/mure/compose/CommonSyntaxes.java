@@ -20,14 +20,16 @@ final class CommonSyntaxes {
     static final ValueSyntax STRING_LIST = list(STRING);
     /** A path, made absolute because a stack's files may be in different directories. */
     static final ValueSyntax PATH = (value,
-            context) -> value.withContent(context.isUnresolved(value) || value.text().isEmpty() || value.text().startsWith("/")
-                    ? value.text()
-                    : context.resolvePath(value).toString());
+            context) -> value
+                    .withContent(context.isUnresolved(value) || value.text().isEmpty() || value.text().startsWith("/")
+                            ? value.text()
+                            : context.resolvePath(value).toString());
     /** Any value; not validated. */
     static final ValueSyntax ANY = ((ValueSyntax) (value, _) -> value).withMerge(CommonSyntaxes::mergeAny);
     /** A mapping, or a list of {@code KEY=VALUE}. A key may have no value. */
-    static final ValueSyntax KEY_VALUES = mappingOf((value, _) -> value.isPresent() ? value.withContent(value.text()) : value)
-            .withPreprocessor((value, _) -> value.isList() ? parseKeyValues(value) : value);
+    static final ValueSyntax KEY_VALUES =
+            mappingOf((value, _) -> value.isPresent() ? value.withContent(value.text()) : value)
+                    .withPreprocessor((value, _) -> value.isList() ? parseKeyValues(value) : value);
 
     private CommonSyntaxes() {}
 
@@ -49,7 +51,8 @@ final class CommonSyntaxes {
         }
         return field.getJavaType() == FieldDescriptor.JavaType.STRING
                 ? STRING
-                : scalar(value -> value.withContent(FieldValues.write(FieldValues.readScalar(value, field), field).content()));
+                : scalar(value -> value
+                        .withContent(FieldValues.write(FieldValues.readScalar(value, field), field).content()));
     }
 
     /** Returns the syntax of a list to which later files append. */
@@ -69,14 +72,16 @@ final class CommonSyntaxes {
             Set<String> replaced = later.items().stream().filter(YamlValue::isMapping)
                     .flatMap(element -> mergeKeys.apply(element).stream()).collect(Collectors.toSet());
             Stream<YamlValue> retained = earlier.items().stream()
-                    .filter(element -> !element.isMapping() || Collections.disjoint(replaced, mergeKeys.apply(element)));
+                    .filter(element -> !element.isMapping()
+                            || Collections.disjoint(replaced, mergeKeys.apply(element)));
             return later.withContent(Stream.concat(retained, later.items().stream()).toList());
         });
     }
 
     /** Returns the syntax of a mapping with user-defined keys. */
     static ValueSyntax mappingOf(ValueSyntax entry) {
-        ValueSyntax mapping = (value, context) -> value.mapEntries((_, element) -> isReset(element) ? element : entry.read(element, context));
+        ValueSyntax mapping = (value, context) -> value
+                .mapEntries((_, element) -> isReset(element) ? element : entry.read(element, context));
         return mapping.withMerge((earlier, later) -> mergeEntries(earlier, later, _ -> entry));
     }
 
@@ -142,7 +147,8 @@ final class CommonSyntaxes {
     static YamlValue toListIfUnresolvedKeys(YamlValue mapping) {
         return mapping.isMapping() && mapping.entries().keySet().stream().anyMatch(key -> key.contains("$"))
                 ? mapping.withContent(List.copyOf(
-                        mapping.mapEntries((key, value) -> value.withContent(value.isPresent() ? key + '=' + value.text() : key))
+                        mapping.mapEntries(
+                                (key, value) -> value.withContent(value.isPresent() ? key + '=' + value.text() : key))
                                 .children()))
                 : mapping;
     }

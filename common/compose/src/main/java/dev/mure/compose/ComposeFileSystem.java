@@ -15,7 +15,9 @@ record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
 
     /** Returns the path for use in messages: relative if the file is below the working directory. */
     String displayName(Path file) {
-        return (file.startsWith(workingDirectory) && !file.equals(workingDirectory) ? workingDirectory.relativize(file) : file)
+        return (file.startsWith(workingDirectory) && !file.equals(workingDirectory)
+                ? workingDirectory.relativize(file)
+                : file)
                 .toString();
     }
 

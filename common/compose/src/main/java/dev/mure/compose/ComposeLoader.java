@@ -15,7 +15,8 @@ final class ComposeLoader {
     private static final String SERVICES = "services";
     private static final List<String> SECTIONS = List.of(SERVICES, "networks", "volumes", "secrets", "configs");
     private static final KeyTable INCLUDE =
-            new KeyTable().key("path", CommonSyntaxes.STRING_LIST).key("project_directory", CommonSyntaxes.STRING).key("env_file", CommonSyntaxes.STRING_LIST);
+            new KeyTable().key("path", CommonSyntaxes.STRING_LIST).key("project_directory", CommonSyntaxes.STRING)
+                    .key("env_file", CommonSyntaxes.STRING_LIST);
 
     static final KeyTable KEYS = new KeyTable()
             .key("version", (version, _) -> version.withNull())
@@ -53,7 +54,8 @@ final class ComposeLoader {
         Map<String, String> values = new HashMap<>();
         for (YamlValue file : useDotEnv ? List.of(YamlValue.of(".env")) : files) {
             Path path = context.resolvePath(file);
-            DotEnv.read(context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()), context, values);
+            DotEnv.read(context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()),
+                    context, values);
         }
         return context.withDefaults(values);
     }
@@ -69,7 +71,8 @@ final class ComposeLoader {
             throw file.error("only files of this machine are read: fetch it first");
         }
         return documentCache.computeIfAbsent(context.resolvePath(file),
-                path -> YamlReader.read(context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()),
+                path -> YamlReader.read(context.fileSystem().displayName(path),
+                        context.fileSystem().readText(path, file.location()),
                         context.budget()));
     }
 
@@ -78,18 +81,23 @@ final class ComposeLoader {
         for (YamlValue raw : documents) {
             // Top-level errors abort reading: without the declarations, every service would appear to be invalid.
             ErrorCollector topLevelErrors = new ErrorCollector();
-            YamlValue document = topLevelErrors.attempt(() -> KEYS.read(interpolate(raw.without(SERVICES), context), context))
-                    .orElse(YamlValue.NULL);
+            YamlValue document =
+                    topLevelErrors.attempt(() -> KEYS.read(interpolate(raw.without(SERVICES), context), context))
+                            .orElse(YamlValue.NULL);
             YamlValue services = topLevelErrors.attempt(() -> raw.get(SERVICES)).orElse(YamlValue.NULL);
             YamlValue current = topLevelErrors.attempt(() -> services.mapEntries(
-                    (name, service) -> CommonSyntaxes.isReset(service) ? service : readService(name, services, context)))
+                    (name, service) -> CommonSyntaxes.isReset(service)
+                            ? service
+                            : readService(name, services, context)))
                     .orElse(YamlValue.NULL);
             topLevelErrors.throwIfAny();
             YamlValue later = KEYS.merge(loadIncludes(document.get("include"), context),
                     document.without("include").with(SERVICES, current));
             YamlValue earlier = merged.get(SERVICES)
-                    .mapEntries((name, service) -> EnvironmentKeys.removeOverridden(service, current.get(name), context));
-            current.entries().keySet().stream().filter(earlier::has).map(earlier::get).forEach(context.budget()::charge);
+                    .mapEntries(
+                            (name, service) -> EnvironmentKeys.removeOverridden(service, current.get(name), context));
+            current.entries().keySet().stream().filter(earlier::has).map(earlier::get)
+                    .forEach(context.budget()::charge);
             context.budget().charge(raw.location(),
                     merged.children().stream().mapToInt(section -> section.children().size()).sum(), 0);
             merged = KEYS.merge(merged.with(SERVICES, earlier), later);
@@ -105,7 +113,8 @@ final class ComposeLoader {
                         .entries())));
         YamlValue service = raw.withContent(keys);
         return service.has("extends")
-                ? errors.attempt(() -> resolveExtends(name, service, siblings, context)).orElse(service.without("extends"))
+                ? errors.attempt(() -> resolveExtends(name, service, siblings, context))
+                        .orElse(service.without("extends"))
                 : service;
     }
 
@@ -118,14 +127,16 @@ final class ComposeLoader {
         String name = reference.getRequired("service").text();
         if (!candidates.has(name)) {
             throw reference.error("there is no service " + InputQuoting.quote(name) + ": "
-                    + InputQuoting.suggest(name, (file.isPresent() ? candidates : candidates.without(current)).entries().keySet(),
+                    + InputQuoting.suggest(name,
+                            (file.isPresent() ? candidates : candidates.without(current)).entries().keySet(),
                             "say with file where it is"));
         }
         YamlValue base = candidates.get(name);
         context.budget().charge(base);
         return ServiceKeys.SYNTAX.merge(withCycleCheck(base.location(), reference,
                 () -> CommonSyntaxes.withoutResets(
-                        readService(name, candidates, file.isPresent() ? context.withDirectoryOf(context.resolvePath(file)) : context))),
+                        readService(name, candidates,
+                                file.isPresent() ? context.withDirectoryOf(context.resolvePath(file)) : context))),
                 service.without("extends"));
     }
 

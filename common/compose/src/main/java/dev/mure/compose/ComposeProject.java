@@ -62,17 +62,23 @@ public final class ComposeProject {
         loader = new ComposeLoader(errors);
         Path directory = input.workingDirectory().toAbsolutePath().normalize();
         ReadContext shellContext =
-                new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)), input.interpolate(),
+                new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)),
+                        input.interpolate(),
                         new ComposeFileSystem(directory, new ExpansionBudget()), new WarningCollector());
-        List<YamlValue> documents = input.files().stream().flatMap(file -> readDocuments(file, input, shellContext).stream()).toList();
+        List<YamlValue> documents =
+                input.files().stream().flatMap(file -> readDocuments(file, input, shellContext).stream()).toList();
         String first = input.files().getFirst();
         // A shell's process substitution, <(command), has no meaningful directory.
-        boolean piped = first.equals(STANDARD_INPUT) || !Files.isRegularFile(shellContext.resolvePath(YamlValue.of(first)));
-        context = ComposeLoader.withEnvFiles(piped ? shellContext : shellContext.withDirectoryOf(shellContext.resolvePath(YamlValue.of(first))),
-                input.envFiles().stream().map(file -> YamlValue.of(shellContext.resolvePath(YamlValue.of(file)).toString())).toList());
+        boolean piped =
+                first.equals(STANDARD_INPUT) || !Files.isRegularFile(shellContext.resolvePath(YamlValue.of(first)));
+        context = ComposeLoader.withEnvFiles(
+                piped ? shellContext : shellContext.withDirectoryOf(shellContext.resolvePath(YamlValue.of(first))),
+                input.envFiles().stream()
+                        .map(file -> YamlValue.of(shellContext.resolvePath(YamlValue.of(file)).toString())).toList());
         YamlValue merged = loader.merge(documents, context);
         if (merged.get(SERVICES).entries().isEmpty()) {
-            throw new SourceLocation(displayName(first), 0).error("has no services: list them under the top-level key services");
+            throw new SourceLocation(displayName(first), 0)
+                    .error("has no services: list them under the top-level key services");
         }
         ComposeLoader.KEYS.warnAboutIgnored(merged, context.warnings());
         fullDocument = merged;
@@ -114,7 +120,8 @@ public final class ComposeProject {
         }
         allErrors.throwIfAny();
         YamlValue services = document.get(SERVICES).mapEntries((_, service) -> ServiceKeys.KEYS
-                .sortKeys(service.withUnlessEmpty("depends_on", CommonSyntaxes.toKeyListIfNoValues(service.get("depends_on")))));
+                .sortKeys(service.withUnlessEmpty("depends_on",
+                        CommonSyntaxes.toKeyListIfNoValues(service.get("depends_on")))));
         YamlValue all = ComposeLoader.KEYS.sortKeys(document.with(SERVICES, services));
         return YamlWriter.write(context.interpolates() ? Interpolation.escape(all) : preserveUnresolvedKeys(all));
     }
@@ -122,7 +129,9 @@ public final class ComposeProject {
     private static YamlValue preserveUnresolvedKeys(YamlValue value) {
         return value.isMapping()
                 ? value.mapEntries((key, child) -> preserveUnresolvedKeys(
-                        key.equals("labels") || key.equals("environment") ? CommonSyntaxes.toListIfUnresolvedKeys(child) : child))
+                        key.equals("labels") || key.equals("environment")
+                                ? CommonSyntaxes.toListIfUnresolvedKeys(child)
+                                : child))
                 : value;
     }
 
@@ -174,7 +183,8 @@ public final class ComposeProject {
         }
         boolean aboutPort = matcher.group("port") != null;
         SourceLocation location =
-                locators.computeIfAbsent(stack, _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector())))
+                locators.computeIfAbsent(stack,
+                        _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector())))
                         .locate(new SpecProblem.Location(SpecProblem.Kind.SERVICE, matcher.group("name"),
                                 aboutPort ? "endpoint.ports" : "",
                                 Objects.requireNonNullElse(matcher.group("number"), "")));
@@ -182,12 +192,16 @@ public final class ComposeProject {
             return message;
         }
         return InputQuoting
-                .sanitize(aboutPort ? location.format(message.substring(matcher.end())) : location.fileAndLine() + ": " + message);
+                .sanitize(aboutPort
+                        ? location.format(message.substring(matcher.end()))
+                        : location.fileAndLine() + ": " + message);
     }
 
     private List<YamlValue> readDocuments(String file, Input input, ReadContext shellContext) {
         return file.equals(STANDARD_INPUT)
-                ? YamlReader.read(displayName(file), shellContext.fileSystem().readText(input.standardInput(), displayName(file), SourceLocation.NONE),
+                ? YamlReader.read(displayName(file),
+                        shellContext.fileSystem().readText(input.standardInput(), displayName(file),
+                                SourceLocation.NONE),
                         shellContext.budget())
                 : loader.readDocuments(YamlValue.of(file), shellContext);
     }
@@ -197,8 +211,9 @@ public final class ComposeProject {
     }
 
     private YamlValue activeServices(YamlValue all, List<String> requestedProfiles) {
-        Set<String> knownProfiles = all.children().stream().flatMap(service -> service.get("profiles").strings().stream())
-                .collect(Collectors.toCollection(TreeSet::new));
+        Set<String> knownProfiles =
+                all.children().stream().flatMap(service -> service.get("profiles").strings().stream())
+                        .collect(Collectors.toCollection(TreeSet::new));
         for (String profile : requestedProfiles) {
             if (!knownProfiles.contains(profile) && !profile.equals("*")) {
                 context.warnings().add(all.location(), "none has the profile " + InputQuoting.quote(profile) + ": "
@@ -214,7 +229,8 @@ public final class ComposeProject {
         }
         return context.interpolates()
                 ? active.mapEntries((_, service) -> errors
-                        .attempt(() -> EnvironmentKeys.resolve(service, loader.contextOf(service, context))).orElse(service))
+                        .attempt(() -> EnvironmentKeys.resolve(service, loader.contextOf(service, context)))
+                        .orElse(service))
                 : active;
     }
 

@@ -24,8 +24,10 @@ public final class ComposeWriter {
      */
     public static String write(StackSpec stack) {
         Declarations declarations = new Declarations(stack.getName());
-        stack.getNetworksList().forEach(network -> declarations.declareOwned(NETWORKS, network.getName(), network(network)));
-        stack.getConfigsList().forEach(config -> declarations.declareOwned(SecretAndConfigKeys.CONFIGS, config.getName(), config(config)));
+        stack.getNetworksList()
+                .forEach(network -> declarations.declareOwned(NETWORKS, network.getName(), network(network)));
+        stack.getConfigsList().forEach(
+                config -> declarations.declareOwned(SecretAndConfigKeys.CONFIGS, config.getName(), config(config)));
         Map<String, String> keys = new HashMap<>();
         stack.getServicesList().stream().map(service -> service.getSpec().getName())
                 .forEach(name -> keys.put(name, declarations.key(SERVICES, name)));
@@ -35,7 +37,8 @@ public final class ComposeWriter {
             YamlValue dependencies = YamlValue.of(service.getDependsOnList().stream()
                     .flatMap(name -> Stream.ofNullable(keys.get(name))).map(YamlValue::of).toList());
             declarations.put(SERVICES, key, ServiceKeys.KEYS.sortKeys(
-                    new ServiceWriter(key, service.getSpec(), declarations).write().withUnlessEmpty("depends_on", dependencies)));
+                    new ServiceWriter(key, service.getSpec(), declarations).write().withUnlessEmpty("depends_on",
+                            dependencies)));
         }
         YamlValue document = declarations.namespace().document();
         if (document.get(NETWORKS).get(NetworkKeys.DEFAULT).children().isEmpty()) {
@@ -49,7 +52,8 @@ public final class ComposeWriter {
         String subnet = network.getNetwork().getSubnet();
         return subnet.isEmpty()
                 ? fields
-                : fields.with("ipam", YamlValue.of(List.of(YamlValue.of(subnet).toMapping("subnet"))).toMapping("config"));
+                : fields.with("ipam",
+                        YamlValue.of(List.of(YamlValue.of(subnet).toMapping("subnet"))).toMapping("config"));
     }
 
     private static YamlValue config(StackFile config) {

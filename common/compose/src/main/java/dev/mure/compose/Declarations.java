@@ -61,7 +61,8 @@ final class Declarations {
 
     private String declare(String section, String name, YamlValue declaration) {
         String key = key(section, name);
-        YamlValue named = namespace().fullName(key, declaration).equals(name) ? declaration : declaration.with("name", name);
+        YamlValue named =
+                namespace().fullName(key, declaration).equals(name) ? declaration : declaration.with("name", name);
         section(section).replace(key, YamlValue.NULL, named);
         return key;
     }

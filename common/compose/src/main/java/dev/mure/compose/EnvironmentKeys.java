@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 /** Reads a service's {@code environment}, {@code env_file} and {@code label_file} keys. */
 final class EnvironmentKeys {
     private static final KeyTable FILE =
-            new KeyTable().key("path", CommonSyntaxes.PATH).key("required", CommonSyntaxes.BOOLEAN).key("format", CommonSyntaxes.oneOf("raw"));
+            new KeyTable().key("path", CommonSyntaxes.PATH).key("required", CommonSyntaxes.BOOLEAN).key("format",
+                    CommonSyntaxes.oneOf("raw"));
     /** Matches entries with quotes, a comment or trailing whitespace, which Compose would strip from the value. */
     private static final Pattern STRIPPED_BY_COMPOSE = Pattern.compile("(?s)[^=]*+=(\".*\"|'.*'|.* #.*|.*\\h)");
 
@@ -21,7 +22,8 @@ final class EnvironmentKeys {
      * long-form entry is parsed as by Compose.
      */
     static final ValueSyntax SYNTAX =
-            CommonSyntaxes.list((value, context) -> (value.isMapping() ? FILE : CommonSyntaxes.PATH).read(value, context));
+            CommonSyntaxes
+                    .list((value, context) -> (value.isMapping() ? FILE : CommonSyntaxes.PATH).read(value, context));
 
     private EnvironmentKeys() {}
 
@@ -29,11 +31,15 @@ final class EnvironmentKeys {
      * Returns the service with the values from its files and from the shell merged in, and with the file keys removed.
      */
     static YamlValue resolve(YamlValue service, ReadContext context) {
-        YamlValue variables = CommonSyntaxes.KEY_VALUES.merge(read(service.get("env_file"), context), service.get("environment"));
-        YamlValue labels = CommonSyntaxes.KEY_VALUES.merge(read(service.get("label_file").mapItems(file -> file.toMapping("path")), context),
+        YamlValue variables =
+                CommonSyntaxes.KEY_VALUES.merge(read(service.get("env_file"), context), service.get("environment"));
+        YamlValue labels = CommonSyntaxes.KEY_VALUES.merge(
+                read(service.get("label_file").mapItems(file -> file.toMapping("path")), context),
                 service.get("labels"));
-        return service.without("env_file").without("label_file").withUnlessEmpty("labels", labels).withUnlessEmpty("environment",
-                variables.mapEntries((key, value) -> resolveVariable(key, value, context)).filter(YamlValue::isPresent));
+        return service.without("env_file").without("label_file").withUnlessEmpty("labels", labels).withUnlessEmpty(
+                "environment",
+                variables.mapEntries((key, value) -> resolveVariable(key, value, context))
+                        .filter(YamlValue::isPresent));
     }
 
     /**
@@ -51,7 +57,8 @@ final class EnvironmentKeys {
 
     private static YamlValue resolveVariable(String key, YamlValue value, ReadContext context) {
         if (key.isEmpty() || key.contains("=")) {
-            throw new SourceLocation(value.location().file(), value.location().line()).error("expected KEY: VALUE, or - KEY=VALUE");
+            throw new SourceLocation(value.location().file(), value.location().line())
+                    .error("expected KEY: VALUE, or - KEY=VALUE");
         }
         Optional<String> inherited = context.variable(key);
         if (!value.isPresent()) {
@@ -71,7 +78,8 @@ final class EnvironmentKeys {
             YamlValue options = file.toMapping("path");
             Path path = context.resolvePath(options.getRequired("path"));
             if (!options.get("required").text().equals("false") || Files.exists(path)) {
-                variables.putAll(read(file, context.fileSystem().displayName(path), context.fileSystem().readText(path, file.location()), context));
+                variables.putAll(read(file, context.fileSystem().displayName(path),
+                        context.fileSystem().readText(path, file.location()), context));
             }
         }
         return files.withContent(variables);
@@ -96,12 +104,17 @@ final class EnvironmentKeys {
         return variables;
     }
 
-    private static Map<String, YamlValue> readVerbatim(YamlValue file, String name, List<EnvFile.Entry> entries, ReadContext context) {
+    private static Map<String, YamlValue> readVerbatim(YamlValue file, String name, List<EnvFile.Entry> entries,
+            ReadContext context) {
         context.budget().charge(file.location(), entries.size(), 0);
-        entries.stream().filter(entry -> file.isScalar() && STRIPPED_BY_COMPOSE.matcher(entry.text()).matches()).findFirst()
+        entries.stream().filter(entry -> file.isScalar() && STRIPPED_BY_COMPOSE.matcher(entry.text()).matches())
+                .findFirst()
                 .ifPresent(entry -> context.warnings().add(new SourceLocation(name, entry.line()),
                         "quotes, comments and blanks at the end are part of the value, as with docker stack deploy: to have them taken off,"
                                 + " write \"- path: FILE\" under env_file"));
-        return CommonSyntaxes.parseKeyValues(file.withContent(entries.stream().map(entry -> file.withContent(entry.text())).toList())).entries();
+        return CommonSyntaxes
+                .parseKeyValues(
+                        file.withContent(entries.stream().map(entry -> file.withContent(entry.text())).toList()))
+                .entries();
     }
 }

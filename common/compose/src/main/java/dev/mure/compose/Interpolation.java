@@ -29,7 +29,9 @@ final class Interpolation {
 
     static YamlValue interpolate(YamlValue document, ReadContext context) {
         return document.mapScalars(
-                value -> value.text().contains("$") ? value.withContent(interpolate(value.text(), value.location(), context)) : value);
+                value -> value.text().contains("$")
+                        ? value.withContent(interpolate(value.text(), value.location(), context))
+                        : value);
     }
 
     /**
@@ -37,7 +39,9 @@ final class Interpolation {
      */
     static YamlValue escape(YamlValue document) {
         return document
-                .mapScalars(value -> value.text().contains("$") ? value.withContent(value.text().replace("$", "$$")) : value);
+                .mapScalars(value -> value.text().contains("$")
+                        ? value.withContent(value.text().replace("$", "$$"))
+                        : value);
     }
 
     /**
@@ -91,8 +95,9 @@ final class Interpolation {
             return value.isPresent() ? operand : "";
         }
         if (used && value.isEmpty() && operator.endsWith("?")) {
-            throw location.error("the variable " + name + " needs a value" + (operand.isEmpty() ? "" : " (" + operand + ')')
-                    + ": set it in the shell or in .env");
+            throw location
+                    .error("the variable " + name + " needs a value" + (operand.isEmpty() ? "" : " (" + operand + ')')
+                            + ": set it in the shell or in .env");
         }
         if (used && value.isEmpty() && operator.isEmpty()) {
             context.warnings().add(location, "the variable " + name + " is not set and counts as empty");

@@ -26,9 +26,10 @@ final class IsolationWarnings {
     static String reason(String key, YamlValue value) {
         String text = value.isScalar() ? value.text() : "";
         String missing = switch (key) {
-            case "security_opt" -> (value.isList() ? value.children() : List.of(value)).stream().filter(YamlValue::isScalar)
-                    .map(option -> securityOption(option.text())).filter(protection -> !protection.isEmpty())
-                    .distinct().collect(Collectors.joining(" and without "));
+            case "security_opt" ->
+                    (value.isList() ? value.children() : List.of(value)).stream().filter(YamlValue::isScalar)
+                            .map(option -> securityOption(option.text())).filter(protection -> !protection.isEmpty())
+                            .distinct().collect(Collectors.joining(" and without "));
             case "userns_mode" -> text.equals("host") ? "" : "a user namespace of its own";
             case "runtime" -> text.matches("runc|crun|nvidia|io\\.containerd\\.runc.*") ? "" : "that runtime's sandbox";
             case "ipc" -> text.equals("none") ? "the removal of /dev/shm" : "";

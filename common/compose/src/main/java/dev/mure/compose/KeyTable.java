@@ -141,7 +141,8 @@ final class KeyTable implements ValueSyntax {
         });
     }
 
-    private void set(String key, YamlValue value, List<FieldDescriptor> path, Message.Builder message, WarningCollector warnings) {
+    private void set(String key, YamlValue value, List<FieldDescriptor> path, Message.Builder message,
+            WarningCollector warnings) {
         if (syntaxes.get(key) instanceof KeyTable keys && path.isEmpty()) {
             keys.fill(value, message, warnings);
             return;
@@ -191,17 +192,19 @@ final class KeyTable implements ValueSyntax {
     private static Optional<Object> valueAt(Message message, List<FieldDescriptor> path) {
         Optional<Object> fieldValue = Optional.of(message);
         for (FieldDescriptor field : path) {
-            fieldValue = fieldValue.map(Message.class::cast).filter(current -> field.isRepeated() || current.hasField(field))
-                    .map(current -> current.getField(field));
+            fieldValue =
+                    fieldValue.map(Message.class::cast).filter(current -> field.isRepeated() || current.hasField(field))
+                            .map(current -> current.getField(field));
         }
         return fieldValue;
     }
 
     private String suggest(String key) {
-        return findParentKey(key).map(parentKey -> "it belongs under " + parentKey).orElseGet(() -> InputQuoting.suggest(key, syntaxes.keySet(),
-                syntaxes.size() <= MAX_LISTED_KEYS
-                        ? "use one of " + String.join(", ", syntaxes.keySet())
-                        : "check its spelling and indentation"));
+        return findParentKey(key).map(parentKey -> "it belongs under " + parentKey)
+                .orElseGet(() -> InputQuoting.suggest(key, syntaxes.keySet(),
+                        syntaxes.size() <= MAX_LISTED_KEYS
+                                ? "use one of " + String.join(", ", syntaxes.keySet())
+                                : "check its spelling and indentation"));
     }
 
     /** Returns the nested keys under which the key would be valid, in case it is not indented far enough. */

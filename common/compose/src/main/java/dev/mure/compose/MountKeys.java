@@ -32,7 +32,8 @@ final class MountKeys {
                     .fields("mode"))
             .key("consistency", CommonSyntaxes.STRING)
             .withExtension();
-    static final ValueSyntax SYNTAX = CommonSyntaxes.list(KEYS.withPreprocessor(MountKeys::toLongForm), mount -> List.of(target(mount)));
+    static final ValueSyntax SYNTAX =
+            CommonSyntaxes.list(KEYS.withPreprocessor(MountKeys::toLongForm), mount -> List.of(target(mount)));
 
     private static final String EXPECTED = "VOLUME:/target, ./folder:/target or /target, perhaps with :ro at the end";
 
@@ -71,7 +72,8 @@ final class MountKeys {
         if (parts.size() == 1) {
             return text.toMapping("target");
         }
-        YamlValue mount = text.withContent(parts.getFirst()).toMapping("source").with("target", text.withContent(parts.get(1)));
+        YamlValue mount =
+                text.withContent(parts.getFirst()).toMapping("source").with("target", text.withContent(parts.get(1)));
         for (String option : parts.size() == 3 ? parts.getLast().split(",") : new String[0]) {
             mount = switch (option) {
                 case "ro" -> mount.with("read_only", "true");
@@ -86,7 +88,8 @@ final class MountKeys {
                             "the option " + option + " has no effect" + IsolationWarnings.mountOption(option));
                     yield mount;
                 }
-                default -> throw text.invalidValue("ro, rw, nocopy or a propagation such as rslave after the second colon");
+                default -> throw text
+                        .invalidValue("ro, rw, nocopy or a propagation such as rslave after the second colon");
             };
         }
         return mount;
@@ -147,7 +150,8 @@ final class MountKeys {
             YamlValue volume = namespace.lookUp("volumes", value.get("source"));
             mount.setSource(namespace.fullName(mount.getSource(), volume));
             if (!StackNamespace.isExternal(volume)) {
-                DECLARATION.fill(namespace.withStackLabel(volume), mount.getVolumeOptionsBuilder(), namespace.warnings());
+                DECLARATION.fill(namespace.withStackLabel(volume), mount.getVolumeOptionsBuilder(),
+                        namespace.warnings());
             }
         }
         return MureExtension.apply(value.get(MureExtension.KEY), mount).build();

@@ -46,11 +46,13 @@ final class MureExtension {
         for (FieldDescriptor field : desired.getDescriptorForType().getFields()) {
             Object actualValue = actual.getField(field);
             Object desiredValue = desired.getField(field);
-            if (actualValue.equals(desiredValue) && (field.isRepeated() || actual.hasField(field) == desired.hasField(field))) {
+            if (actualValue.equals(desiredValue)
+                    && (field.isRepeated() || actual.hasField(field) == desired.hasField(field))) {
                 continue;
             }
             if (SpecDocument.isLabels(field)) {
-                fields.put(field.getName(), diffLabels(FieldValues.write(actualValue, field), FieldValues.write(desiredValue, field)));
+                fields.put(field.getName(),
+                        diffLabels(FieldValues.write(actualValue, field), FieldValues.write(desiredValue, field)));
             } else if (!field.isRepeated() && !desired.hasField(field)) {
                 fields.put(field.getName(), YamlValue.NULL);
             } else if (!field.isRepeated() && FieldValues.isNestedMessage(field)) {

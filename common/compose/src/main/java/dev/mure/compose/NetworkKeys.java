@@ -18,7 +18,8 @@ final class NetworkKeys {
 
     private static final String ASSIGNED_BY_CLUSTER = "addresses are chosen by the cluster";
     private static final KeyTable RANGE =
-            new KeyTable().key("subnet", CommonSyntaxes.STRING).ignore(ASSIGNED_BY_CLUSTER, "gateway", "ip_range", "aux_addresses");
+            new KeyTable().key("subnet", CommonSyntaxes.STRING).ignore(ASSIGNED_BY_CLUSTER, "gateway", "ip_range",
+                    "aux_addresses");
     private static final KeyTable ATTACHMENT = new KeyTable(NetworkAttachment.getDescriptor())
             .field("aliases", "aliases", CommonSyntaxes.STRING_LIST.withMerge((_, later) -> later))
             .ignore(ASSIGNED_BY_CLUSTER, "ipv4_address", "ipv6_address", "link_local_ips", "mac_address")
@@ -32,7 +33,8 @@ final class NetworkKeys {
             .field("internal", "network.internal")
             .field("attachable", "network.attachable")
             .field("ipam", "",
-                    new KeyTable().key("driver", CommonSyntaxes.STRING).key("config", CommonSyntaxes.list(RANGE)).ignore(ASSIGNED_BY_CLUSTER, "options"))
+                    new KeyTable().key("driver", CommonSyntaxes.STRING).key("config", CommonSyntaxes.list(RANGE))
+                            .ignore(ASSIGNED_BY_CLUSTER, "options"))
             .ignore("networks have IPv4 addresses", "enable_ipv4", "enable_ipv6");
     static final ValueSyntax SYNTAX = CommonSyntaxes.mappingOrKeyList(ATTACHMENT);
 
@@ -81,7 +83,8 @@ final class NetworkKeys {
     /**
      * Returns the networks that the stack owns. As in Docker, only networks that a service is attached to are included.
      */
-    static List<StackNetwork> ownedNetworks(List<StackService> services, StackNamespace namespace, ErrorCollector errors) {
+    static List<StackNetwork> ownedNetworks(List<StackService> services, StackNamespace namespace,
+            ErrorCollector errors) {
         Set<String> used = services.stream().flatMap(service -> service.getSpec().getTask().getNetworksList().stream())
                 .map(NetworkAttachment::getTarget).filter(name -> !name.equals(BuiltInNetworks.HOST))
                 .collect(Collectors.toSet());

@@ -21,9 +21,12 @@ final class PortKeys {
             .key("name", CommonSyntaxes.STRING)
             .key("app_protocol", CommonSyntaxes.STRING)
             .withExtension();
-    static final ValueSyntax SYNTAX = CommonSyntaxes.list(KEYS.withPreprocessor(CommonSyntaxes.ANY), PortKeys::mergeKeys).withPreprocessor((list, context) -> list
-            .withContent(list.mapItems(port -> port.withContent(expand(port, context).toList())).items().stream()
-                    .flatMap(ports -> ports.items().stream()).toList()));
+    static final ValueSyntax SYNTAX = CommonSyntaxes
+            .list(KEYS.withPreprocessor(CommonSyntaxes.ANY), PortKeys::mergeKeys)
+            .withPreprocessor((list, context) -> list
+                    .withContent(
+                            list.mapItems(port -> port.withContent(expand(port, context).toList())).items().stream()
+                                    .flatMap(ports -> ports.items().stream()).toList()));
 
     private static final Set<String> ANY_ADDRESS = Set.of("0.0.0.0", "::");
 
@@ -44,10 +47,12 @@ final class PortKeys {
         if (context.isUnresolved(target) || context.isUnresolved(published)) {
             return Stream.of(port);
         }
-        return parse(port.withContent(published.text() + ':' + target.text()), context, entry -> withPortNumbers(port, entry));
+        return parse(port.withContent(published.text() + ':' + target.text()), context,
+                entry -> withPortNumbers(port, entry));
     }
 
-    private static Stream<YamlValue> parse(YamlValue port, ReadContext context, Function<PortEntry, YamlValue> converter) {
+    private static Stream<YamlValue> parse(YamlValue port, ReadContext context,
+            Function<PortEntry, YamlValue> converter) {
         List<PortEntry> entries = Scalars.parse(port, text -> PortText.parse(
                 text.replaceFirst("(^|:)0:([^:]*)$", "$1:$2").replace("/TCP", "/tcp").replace("/UDP", "/udp")));
         return entries.stream().map(converter).map(context.budget()::charge);
@@ -55,7 +60,8 @@ final class PortKeys {
 
     static YamlValue toLongForm(YamlValue empty, PortEntry entry) {
         YamlValue port =
-                withPortNumbers(empty, entry).with("protocol", DockerText.of(entry.protocol())).with("mode", entry.mode());
+                withPortNumbers(empty, entry).with("protocol", DockerText.of(entry.protocol())).with("mode",
+                        entry.mode());
         port = entry.onlyAt().isEmpty() || ANY_ADDRESS.contains(entry.onlyAt())
                 ? port
                 : port.with("host_ip", entry.onlyAt());

@@ -13,7 +13,8 @@ import java.util.function.Function;
  * @param directory the base directory for relative paths
  * @param interpolates if false, variables are left unresolved
  */
-record ReadContext(Path directory, Function<String, Optional<String>> variables, boolean interpolates, ComposeFileSystem fileSystem,
+record ReadContext(Path directory, Function<String, Optional<String>> variables, boolean interpolates,
+        ComposeFileSystem fileSystem,
         WarningCollector warnings) {
     Optional<String> variable(String name) {
         return variables.apply(name);

@@ -31,7 +31,8 @@ final class SecretAndConfigKeys {
     private SecretAndConfigKeys() {}
 
     private static KeyTable declaration() {
-        return StackNamespace.declarationKeys(StackFile.getDescriptor()).fields("template_driver").key("file", CommonSyntaxes.PATH)
+        return StackNamespace.declarationKeys(StackFile.getDescriptor()).fields("template_driver")
+                .key("file", CommonSyntaxes.PATH)
                 .key("environment", CommonSyntaxes.STRING);
     }
 
@@ -43,7 +44,8 @@ final class SecretAndConfigKeys {
         YamlValue file = raw.toMapping("source");
         YamlValue mode = file.get("mode");
         if (mode.isUnquoted() && mode.text().matches("4[04][04]|500")) {
-            context.warnings().add(mode.location(), "counts as a decimal number, as with Docker: write 0" + mode.text());
+            context.warnings().add(mode.location(),
+                    "counts as a decimal number, as with Docker: write 0" + mode.text());
         }
         return file;
     }
@@ -68,12 +70,15 @@ final class SecretAndConfigKeys {
     }
 
     private static FileTarget.Builder fileTarget(YamlValue value, StackNamespace namespace) {
-        return KEYS.fill(value, FileTarget.newBuilder().setUid("0").setGid("0").setMode(DEFAULT_MODE), namespace.warnings())
+        return KEYS
+                .fill(value, FileTarget.newBuilder().setUid("0").setGid("0").setMode(DEFAULT_MODE),
+                        namespace.warnings())
                 .setName(target(value));
     }
 
     /** Returns the secrets or configs that the stack owns. */
-    static List<StackFile> ownedFiles(String section, StackNamespace namespace, Function<YamlValue, ByteString> contentReader,
+    static List<StackFile> ownedFiles(String section, StackNamespace namespace,
+            Function<YamlValue, ByteString> contentReader,
             ErrorCollector errors) {
         Map<String, StackFile> files = new TreeMap<>();
         namespace.document().get(section).entries().forEach((key, value) -> errors.run(() -> {
@@ -88,8 +93,10 @@ final class SecretAndConfigKeys {
                 StackFile.Builder file =
                         CONFIG.fill(namespace.withStackLabel(value), StackFile.newBuilder(), namespace.warnings())
                                 .setName(namespace.fullName(key, value)).setData(contentReader.apply(value));
-                if (files.put(file.getName(), MureExtension.apply(value.get(MureExtension.KEY), file).build()) != null) {
-                    throw value.error("another one is called " + InputQuoting.quote(file.getName()) + " too: rename one");
+                if (files.put(file.getName(),
+                        MureExtension.apply(value.get(MureExtension.KEY), file).build()) != null) {
+                    throw value
+                            .error("another one is called " + InputQuoting.quote(file.getName()) + " too: rename one");
                 }
             }
         }));

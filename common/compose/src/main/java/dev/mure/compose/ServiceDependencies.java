@@ -23,20 +23,23 @@ final class ServiceDependencies {
      * Returns the services that the profiles enable. Dependencies on inactive services are dropped, and reported as
      * errors unless they are optional.
      */
-    static YamlValue activeServices(YamlValue services, Set<String> profiles, ReadContext context, ErrorCollector errors) {
-        YamlValue active = services.filter(service -> service.get("profiles").items().isEmpty() || profiles.contains("*")
-                || !Collections.disjoint(profiles, service.get("profiles").strings()))
+    static YamlValue activeServices(YamlValue services, Set<String> profiles, ReadContext context,
+            ErrorCollector errors) {
+        YamlValue active = services
+                .filter(service -> service.get("profiles").items().isEmpty() || profiles.contains("*")
+                        || !Collections.disjoint(profiles, service.get("profiles").strings()))
                 .mapEntries((_, service) -> service.without("profiles"));
         if (!context.interpolates()) {
             return active;
         }
-        return active.mapEntries((dependent, service) -> service.withUnlessEmpty(KEY, service.get(KEY).mapEntries((name, dependency) -> {
-            KEYS.warnAboutIgnored(dependency, context.warnings());
-            if (!active.has(name) && !dependency.get("required").text().equals("false")) {
-                errors.add(missingDependency(name, dependency, services.without(dependent)));
-            }
-            return active.has(name) ? dependency : dependency.withNull();
-        }).filter(YamlValue::isPresent)));
+        return active.mapEntries(
+                (dependent, service) -> service.withUnlessEmpty(KEY, service.get(KEY).mapEntries((name, dependency) -> {
+                    KEYS.warnAboutIgnored(dependency, context.warnings());
+                    if (!active.has(name) && !dependency.get("required").text().equals("false")) {
+                        errors.add(missingDependency(name, dependency, services.without(dependent)));
+                    }
+                    return active.has(name) ? dependency : dependency.withNull();
+                }).filter(YamlValue::isPresent)));
     }
 
     /**

@@ -44,7 +44,8 @@ final class ServiceKeys {
             .field("rollback_config", "rollback", UPDATE);
     private static final KeyTable ULIMIT = new KeyTable(Ulimit.getDescriptor()).fields("soft", "hard");
 
-    static final KeyTable EXTENDS = new KeyTable().key("service", CommonSyntaxes.STRING).key("file", CommonSyntaxes.STRING);
+    static final KeyTable EXTENDS =
+            new KeyTable().key("service", CommonSyntaxes.STRING).key("file", CommonSyntaxes.STRING);
     static final KeyTable KEYS = new KeyTable(ServiceSpec.getDescriptor())
             .field("image", CONTAINER + "image")
             .key("extends", CommonSyntaxes.ANY)
@@ -77,7 +78,9 @@ final class ServiceKeys {
                     .field("test", "test", ServiceKeys::readHealthTest)
                     .fields("interval", "timeout", "retries", "start_period", "start_interval")
                     .key("disable", CommonSyntaxes.BOOLEAN))
-            .key("extra_hosts", CommonSyntaxes.STRING_LIST.withPreprocessor((hosts, context) -> hosts.isMapping() ? hostsToList(hosts, context) : hosts))
+            .key("extra_hosts",
+                    CommonSyntaxes.STRING_LIST.withPreprocessor(
+                            (hosts, context) -> hosts.isMapping() ? hostsToList(hosts, context) : hosts))
             .field("dns", CONTAINER + "dns.nameservers")
             .field("dns_search", CONTAINER + "dns.search")
             .field("dns_opt", CONTAINER + "dns.options")
@@ -86,7 +89,8 @@ final class ServiceKeys {
             .field("sysctls", CONTAINER + "sysctls")
             .key("ulimits",
                     CommonSyntaxes.mappingOf(ULIMIT
-                            .withPreprocessor((limit, _) -> limit.isScalar() ? limit.toMapping("soft").with("hard", limit) : limit)))
+                            .withPreprocessor((limit,
+                                    _) -> limit.isScalar() ? limit.toMapping("soft").with("hard", limit) : limit)))
             .field("oom_score_adj", CONTAINER + "oom_score_adj")
             .field("logging", "task.log_driver",
                     new KeyTable(LogDriver.getDescriptor()).field("driver", "name").fields("options"))
@@ -101,7 +105,8 @@ final class ServiceKeys {
             .field("mem_swappiness", "task.resources.memory_swappiness")
             .ignore("build and push the image first", "build")
             .ignore("tasks are called after their service", "container_name")
-            .ignore("services in one network reach each other by name, on all ports", "expose", "links", "external_links")
+            .ignore("services in one network reach each other by name, on all ports", "expose", "links",
+                    "external_links")
             .ignore("name what it needs with cap_add", "privileged")
             .ignore("mount the volumes by their names", "volumes_from")
             .ignore("each node pulls the image for its own platform when it needs it", "platform", "pull_policy",
@@ -141,15 +146,17 @@ final class ServiceKeys {
         try {
             return context.isUnresolved(command)
                     ? command
-                    : command.withContent(ShellWords.splitComposeCommand(command.text()).stream().map(command::withContent)
-                            .map(context.budget()::charge).toList());
+                    : command.withContent(
+                            ShellWords.splitComposeCommand(command.text()).stream().map(command::withContent)
+                                    .map(context.budget()::charge).toList());
         } catch (InvalidTextException e) {
             throw command.error("expected " + e.expected());
         }
     }
 
     private static YamlValue readHealthTest(YamlValue test, ReadContext context) {
-        return readCommand(test.isScalar() ? test.withContent(List.of(test.withContent("CMD-SHELL"), test)) : test, context);
+        return readCommand(test.isScalar() ? test.withContent(List.of(test.withContent("CMD-SHELL"), test)) : test,
+                context);
     }
 
     /** Converts the mapping form of {@code extra_hosts} to a list. A host name may have several addresses. */

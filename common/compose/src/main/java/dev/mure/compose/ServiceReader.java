@@ -65,9 +65,11 @@ final class ServiceReader {
         if (!deploy.has("restart_policy")) {
             errors.run(() -> readRestart(service.get("restart"), awaited && !deploy.has("mode") ? "no" : ""));
         }
-        forEachItem(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder().getPlacementBuilder()
+        forEachItem(deploy.get("placement").get("preferences"), preference -> spec.getTaskBuilder()
+                .getPlacementBuilder()
                 .addPreferences(PlacementPreference.newBuilder()
-                        .setSpread(SpreadOver.newBuilder().setSpreadDescriptor(preference.getRequired("spread").text()))));
+                        .setSpread(
+                                SpreadOver.newBuilder().setSpreadDescriptor(preference.getRequired("spread").text()))));
         errors.run(() -> spec.getTaskBuilder().addAllNetworks(NetworkKeys.of(name, service, namespace, errors)));
         readContainer(spec.getTaskBuilder().getContainerBuilder());
         errors.run(this::readLimits);
@@ -96,7 +98,8 @@ final class ServiceReader {
         switch (mode.textOr(awaited ? "replicated-job" : "replicated")) {
             case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
             case "global-job" -> spec.setGlobalJob(GlobalJobMode.getDefaultInstance());
-            case "replicated-job" -> spec.setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(completions));
+            case "replicated-job" ->
+                    spec.setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(completions));
             default -> spec.setReplicated(replicated);
         }
         if (awaited && !isJob()) {
@@ -120,7 +123,8 @@ final class ServiceReader {
             }
             case "on-failure" ->
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE)
-                            .setMaxAttempts(parts.length == 1 ? 0 : Scalars.parseUnsignedInt(restart.withContent(parts[1])));
+                            .setMaxAttempts(
+                                    parts.length == 1 ? 0 : Scalars.parseUnsignedInt(restart.withContent(parts[1])));
             case "no", "false" -> {
                 if (isJob()) {
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
@@ -133,13 +137,17 @@ final class ServiceReader {
     }
 
     private void readContainer(ContainerSpec.Builder container) {
-        errors.run(() -> container.addAllEnv(sortUnlessKeepOrder(service.get("environment").entries().entrySet().stream()
-                .filter(variable -> variable.getValue().isPresent())
-                .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo)));
+        errors.run(
+                () -> container.addAllEnv(sortUnlessKeepOrder(service.get("environment").entries().entrySet().stream()
+                        .filter(variable -> variable.getValue().isPresent())
+                        .map(variable -> variable.getKey() + '=' + variable.getValue().text()), String::compareTo)));
         errors.run(() -> container.addAllMounts(MountKeys.of(service, namespace)));
-        forEachItem(service.get("secrets"), secret -> container.addSecrets(SecretAndConfigKeys.secret(secret, namespace)));
-        forEachItem(service.get("configs"), config -> container.addConfigs(SecretAndConfigKeys.config(config, namespace)));
-        forEachItem(service.get("extra_hosts"), host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
+        forEachItem(service.get("secrets"),
+                secret -> container.addSecrets(SecretAndConfigKeys.secret(secret, namespace)));
+        forEachItem(service.get("configs"),
+                config -> container.addConfigs(SecretAndConfigKeys.config(config, namespace)));
+        forEachItem(service.get("extra_hosts"),
+                host -> container.addHosts(Scalars.parse(host, HostText::parseWithAliases)));
         new TreeMap<>(service.get("ulimits").entries()).forEach((name, limit) -> errors.run(() -> container
                 .addUlimits(Ulimit.newBuilder().setName(name).setSoft(Scalars.parseLong(limit.getRequired("soft")))
                         .setHard(Scalars.parseLong(limit.getRequired("hard"))))));
@@ -185,6 +193,7 @@ final class ServiceReader {
     }
 
     private <T> List<T> sortUnlessKeepOrder(Stream<T> items, Comparator<T> order) {
-        return (Scalars.parseBoolean(service.get(MureExtension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order)).toList();
+        return (Scalars.parseBoolean(service.get(MureExtension.KEY).get(KEEP_ORDER)) ? items : items.sorted(order))
+                .toList();
     }
 }

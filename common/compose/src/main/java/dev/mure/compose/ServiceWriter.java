@@ -54,7 +54,8 @@ final class ServiceWriter {
 
     private YamlValue withExtension(YamlValue plain) {
         YamlValue service = plain;
-        YamlValue ordered = service.with(MureExtension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.withUnquoted(true)));
+        YamlValue ordered =
+                service.with(MureExtension.KEY, EMPTY.with(ServiceReader.KEEP_ORDER, EMPTY.withUnquoted(true)));
         if (!remainingDiff(ordered).equals(remainingDiff(service))) {
             service = ordered;
         }
@@ -63,7 +64,8 @@ final class ServiceWriter {
             service = service.without(KEYS_BY_LIST_FIELD.getOrDefault(field, ""));
         }
         return service
-                .withUnlessEmpty(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY), remainingDiff(service), _ -> CommonSyntaxes.ANY));
+                .withUnlessEmpty(MureExtension.KEY, CommonSyntaxes.mergeEntries(service.get(MureExtension.KEY),
+                        remainingDiff(service), _ -> CommonSyntaxes.ANY));
     }
 
     /** Returns the part of the spec that the YAML does not express yet. */
@@ -78,28 +80,35 @@ final class ServiceWriter {
         YamlValue service = ServiceKeys.KEYS.write(spec);
         Map<String, YamlValue> ulimits = new LinkedHashMap<>();
         container.getUlimitsList().forEach(limit -> ulimits.put(limit.getName(),
-                EMPTY.with("soft", EMPTY.withUnquoted(limit.getSoft())).with("hard", EMPTY.withUnquoted(limit.getHard()))));
+                EMPTY.with("soft", EMPTY.withUnquoted(limit.getSoft())).with("hard",
+                        EMPTY.withUnquoted(limit.getHard()))));
         return withNetworks(service)
                 .withUnlessEmpty("labels", service.get("labels").without(StackLabel.KEY))
                 .withUnlessEmpty("deploy", deploy(service.get("deploy")))
-                .withUnlessEmpty("environment", CommonSyntaxes.parseKeyValues(list(container.getEnvList(), YamlValue::of)).filter(YamlValue::isPresent))
+                .withUnlessEmpty("environment",
+                        CommonSyntaxes.parseKeyValues(list(container.getEnvList(), YamlValue::of))
+                                .filter(YamlValue::isPresent))
                 .withUnlessEmpty("ports", list(PortEntry.of(spec), port -> PortKeys.toLongForm(EMPTY, port)))
                 .withUnlessEmpty("volumes", list(container.getMountsList(), this::mount))
                 .withUnlessEmpty("secrets", list(container.getSecretsList(),
-                        secret -> withEntryExtension(file(SecretAndConfigKeys.SECRETS, secret.getSecretName(), secret.getFile()),
+                        secret -> withEntryExtension(
+                                file(SecretAndConfigKeys.SECRETS, secret.getSecretName(), secret.getFile()),
                                 SecretAndConfigKeys::secret, secret)))
                 .withUnlessEmpty("configs", list(container.getConfigsList(),
-                        config -> withEntryExtension(file(SecretAndConfigKeys.CONFIGS, config.getConfigName(), config.getFile()),
+                        config -> withEntryExtension(
+                                file(SecretAndConfigKeys.CONFIGS, config.getConfigName(), config.getFile()),
                                 SecretAndConfigKeys::config, config)))
                 .withUnlessEmpty("extra_hosts",
-                        YamlValue.of(container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
-                                .map(HostText::format).map(YamlValue::of).toList()))
+                        YamlValue.of(
+                                container.getHostsList().stream().filter(line -> line.matches("[\\w.:-]+ [\\w. -]+"))
+                                        .map(HostText::format).map(YamlValue::of).toList()))
                 .withUnlessEmpty("ulimits", YamlValue.of(ulimits));
     }
 
     private YamlValue deploy(YamlValue fields) {
         YamlValue deploy = fields
-                .withUnlessEmpty("labels", fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
+                .withUnlessEmpty("labels",
+                        fields.get("labels").without(StackLabel.KEY).without(ServiceReader.IMAGE_LABEL))
                 .withUnlessEmpty("placement",
                         fields.get("placement").withUnlessEmpty("preferences", list(
                                 spec.getTask().getPlacement().getPreferencesList(),
@@ -157,8 +166,10 @@ final class ServiceWriter {
     }
 
     /** Adds an {@code x-mure} key to a list entry if reading the entry would not reproduce the desired message. */
-    private YamlValue withEntryExtension(YamlValue entry, BiFunction<YamlValue, StackNamespace, Message> reader, Message desired) {
-        return entry.withUnlessEmpty(MureExtension.KEY, MureExtension.diff(reader.apply(entry, declarations.namespace()), desired));
+    private YamlValue withEntryExtension(YamlValue entry, BiFunction<YamlValue, StackNamespace, Message> reader,
+            Message desired) {
+        return entry.withUnlessEmpty(MureExtension.KEY,
+                MureExtension.diff(reader.apply(entry, declarations.namespace()), desired));
     }
 
     private static YamlValue shortPort(YamlValue port) {

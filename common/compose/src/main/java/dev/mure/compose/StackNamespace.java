@@ -29,7 +29,8 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
 
     /** Returns a table with the keys that all declarations share. */
     static KeyTable declarationKeys(Descriptor type) {
-        return new KeyTable(type).key("name", CommonSyntaxes.STRING).key("external", CommonSyntaxes.BOOLEAN).fields("labels");
+        return new KeyTable(type).key("name", CommonSyntaxes.STRING).key("external", CommonSyntaxes.BOOLEAN)
+                .fields("labels");
     }
 
     static boolean isExternal(YamlValue declaration) {
@@ -41,7 +42,8 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         YamlValue all = document.get(section);
         if (!all.has(key.text())) {
             throw key.error(InputQuoting.quote(key.text()) + " is not declared: "
-                    + InputQuoting.suggest(key.text(), all.entries().keySet(), "add it under the top-level key " + section));
+                    + InputQuoting.suggest(key.text(), all.entries().keySet(),
+                            "add it under the top-level key " + section));
         }
         budget.charge(all.get(key.text()).without("content").without(MureExtension.KEY));
         return all.get(key.text());

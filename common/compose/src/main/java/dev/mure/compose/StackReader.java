@@ -36,13 +36,16 @@ record StackReader(StackNamespace namespace, ErrorCollector errors) {
                 errors.add(ServiceReader.missingImage(service));
             }
             stack.addServices(StackService.newBuilder()
-                    .setSpec(new ServiceReader(hasImage ? service : service.with("image", PLACEHOLDER_IMAGE), namespace, errors)
+                    .setSpec(new ServiceReader(hasImage ? service : service.with("image", PLACEHOLDER_IMAGE), namespace,
+                            errors)
                             .read(key, awaited.contains(key)))
                     .addAllDependsOn(ServiceDependencies.of(service, namespace)));
         }));
         return stack.addAllNetworks(NetworkKeys.ownedNetworks(stack.getServicesList(), namespace, errors))
-                .addAllSecrets(SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.SECRETS, namespace, contentReader, errors))
-                .addAllConfigs(SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.CONFIGS, namespace, contentReader, errors))
+                .addAllSecrets(
+                        SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.SECRETS, namespace, contentReader, errors))
+                .addAllConfigs(
+                        SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.CONFIGS, namespace, contentReader, errors))
                 .build();
     }
 
@@ -53,7 +56,8 @@ record StackReader(StackNamespace namespace, ErrorCollector errors) {
             boolean rejected = problems.stream().anyMatch(SpecProblem::isError);
             // Skip warnings if there are errors: each lookup scans a list, and the lists of a rejected file may be
             // arbitrarily long.
-            for (SpecProblem problem : problems.stream().filter(candidate -> candidate.isError() == rejected).distinct().toList()) {
+            for (SpecProblem problem : problems.stream().filter(candidate -> candidate.isError() == rejected).distinct()
+                    .toList()) {
                 SourceLocation location = locator.locate(problem.location());
                 String text = location.equals(SourceLocation.NONE) ? problem.message() : ProblemLocator.text(problem);
                 if (problem.isError()) {

@@ -31,7 +31,9 @@ interface ValueSyntax {
 
     /** Returns a syntax that first applies the preprocessor, which expands short forms, and then this syntax. */
     default ValueSyntax withPreprocessor(ValueSyntax preprocessor) {
-        ValueSyntax combined = (value, context) -> context.isUnresolved(value) ? value : read(preprocessor.read(value, context), context);
-        return combined.withMerge((earlier, later) -> earlier.isScalar() || later.isScalar() ? later : merge(earlier, later));
+        ValueSyntax combined = (value,
+                context) -> context.isUnresolved(value) ? value : read(preprocessor.read(value, context), context);
+        return combined
+                .withMerge((earlier, later) -> earlier.isScalar() || later.isScalar() ? later : merge(earlier, later));
     }
 }

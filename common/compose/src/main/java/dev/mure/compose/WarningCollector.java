@@ -14,7 +14,8 @@ final class WarningCollector {
 
     private final Set<Warning> warnings =
             new TreeSet<>(Comparator.comparing((Warning warning) -> warning.location().file())
-                    .thenComparingInt(warning -> warning.location().line()).thenComparing(warning -> warning.location().key())
+                    .thenComparingInt(warning -> warning.location().line())
+                    .thenComparing(warning -> warning.location().key())
                     .thenComparing(Warning::text));
 
     void add(SourceLocation location, String text) {
@@ -26,6 +27,7 @@ final class WarningCollector {
     }
 
     List<String> lines() {
-        return warnings.stream().map(warning -> InputQuoting.sanitize(warning.location().format(warning.text()))).toList();
+        return warnings.stream().map(warning -> InputQuoting.sanitize(warning.location().format(warning.text())))
+                .toList();
     }
 }

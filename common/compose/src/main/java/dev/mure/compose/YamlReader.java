@@ -53,7 +53,8 @@ final class YamlReader {
         List<YamlValue> documents = new ArrayList<>();
         try {
             new BoundedComposer(settings, text, start).forEachRemaining(
-                    node -> documents.add(new YamlReader(budget).toValue(node, start.atLine(line(node.getStartMark())), 0)));
+                    node -> documents
+                            .add(new YamlReader(budget).toValue(node, start.atLine(line(node.getStartMark())), 0)));
         } catch (MarkedYamlEngineException e) {
             throw findPasteArtifact(start, text, line(e.getProblemMark())).orElseGet(() -> syntaxError(start, e));
         } catch (ReaderException e) {
@@ -75,7 +76,8 @@ final class YamlReader {
             }
             if (NO_BREAK_SPACE.matcher(lines.get(i)).lookingAt()) {
                 return Optional.of(
-                        file.atLine(i + 1).error("not valid YAML: write a blank in place of the no-break space (U+00A0)"));
+                        file.atLine(i + 1)
+                                .error("not valid YAML: write a blank in place of the no-break space (U+00A0)"));
             }
         }
         return Optional.empty();
@@ -83,7 +85,8 @@ final class YamlReader {
 
     private static ComposeException syntaxError(SourceLocation file, MarkedYamlEngineException e) {
         SourceLocation location = file.atLine(line(e.getProblemMark()));
-        SourceLocation contextLocation = e.getContextMark().isPresent() ? file.atLine(line(e.getContextMark())) : location;
+        SourceLocation contextLocation =
+                e.getContextMark().isPresent() ? file.atLine(line(e.getContextMark())) : location;
         String problem = e.getContext() + ' ' + e.getProblem();
         if (problem.contains("TAB")) {
             return location.error("not valid YAML: write blanks in place of the tab");

@@ -136,7 +136,9 @@ record YamlValue(SourceLocation location, Content content, MergeMode mergeMode) 
 
     YamlValue get(String key) {
         YamlValue value = entries().get(key);
-        return value == null ? new YamlValue(location.child(key, location.line()), NULL.content, MergeMode.DEFAULT) : value;
+        return value == null
+                ? new YamlValue(location.child(key, location.line()), NULL.content, MergeMode.DEFAULT)
+                : value;
     }
 
     boolean has(String key) {

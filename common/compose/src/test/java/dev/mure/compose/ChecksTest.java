@@ -123,7 +123,8 @@ class ChecksTest {
 
     @Test
     void checksNamesWithThatOfTheStack() {
-        ComposeProject project = SampleStack.piped("services: {" + "a".repeat(60) + ": {image: web}}", directory, Map.of());
+        ComposeProject project =
+                SampleStack.piped("services: {" + "a".repeat(60) + ": {image: web}}", directory, Map.of());
 
         assertThat(project.stack("s").getServicesCount()).isEqualTo(1);
         assertThatExceptionOfType(ComposeException.class).isThrownBy(() -> project.stack("shop"))
@@ -143,7 +144,8 @@ class ChecksTest {
     @Test
     void warnsAtTheKey() {
         ComposeProject project =
-                SampleStack.piped(WEB + "    deploy: {placement: {preferences: [spread: node.id]}}", directory, Map.of());
+                SampleStack.piped(WEB + "    deploy: {placement: {preferences: [spread: node.id]}}", directory,
+                        Map.of());
 
         project.check();
 
@@ -153,7 +155,8 @@ class ChecksTest {
 
     @Test
     void placesAManagersRefusalOfAPort() {
-        ComposeProject project = SampleStack.piped(WEB + "    ports:\n      - 80:80\n      - 81:80", directory, Map.of());
+        ComposeProject project =
+                SampleStack.piped(WEB + "    ports:\n      - 80:80\n      - 81:80", directory, Map.of());
 
         assertThat(project.addLocation("shop", "service shop_web: publish: port 81 is already in use"))
                 .isEqualTo("standard input:6: services.web.ports: port 81 is already in use");

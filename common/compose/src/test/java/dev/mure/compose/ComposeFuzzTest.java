@@ -32,7 +32,8 @@ class ComposeFuzzTest {
     @Test
     void takesOrRefusesAnythingInAnyPlace(@TempDir Path directory) throws IOException {
         List<YamlValue> documents =
-                texts().stream().map(text -> YamlReader.read("sample", text, new ExpansionBudget()).getFirst()).toList();
+                texts().stream().map(text -> YamlReader.read("sample", text, new ExpansionBudget()).getFirst())
+                        .toList();
         List<YamlValue> parts = documents.stream().flatMap(ComposeFuzzTest::parts).toList();
         for (int run = 0; run < Fuzz.runs(); run++) {
             Random random = Fuzz.random(run);

@@ -76,7 +76,8 @@ class ComposeWriterTest {
                         .mapToObj(run -> ByteString.copyFromUtf8("a\n".repeat(run % 2) + text(Fuzz.random(run)))))
                 .forEach(data -> {
                     StackSpec stack =
-                            SampleStack.piped("services: {web: {image: web}}", directory, Map.of()).stack("shop").toBuilder()
+                            SampleStack.piped("services: {web: {image: web}}", directory, Map.of()).stack("shop")
+                                    .toBuilder()
                                     .addConfigs(StackFile.newBuilder().setName("shop_site").setData(data)).build();
 
                     assertThat(again(stack).getConfigs(0).getData()).isEqualTo(data);

@@ -59,7 +59,8 @@ class DockerAsJudgeTest {
                 "config", "-c", String.join(",", sample.files())));
         // It does not write dollar signs so that they can be read again.
         String escaped =
-                YamlWriter.write(Interpolation.escape(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
+                YamlWriter.write(
+                        Interpolation.escape(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
         StackSpec judged = SampleStack.piped(escaped, sample.directory(), Map.of()).stack(SampleStack.STACK);
 
         assertThat(SampleStack.specs(sample.stack())).isEqualTo(SampleStack.specs(judged));
@@ -69,8 +70,9 @@ class DockerAsJudgeTest {
 
     private static List<ServiceSpec> deployed(List<String> files, Path directory, Path scratch) throws Exception {
         try (RecordingSwarm swarm = new RecordingSwarm()) {
-            docker(directory, scratch, List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",
-                    String.join(",", files), SampleStack.STACK));
+            docker(directory, scratch,
+                    List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",
+                            String.join(",", files), SampleStack.STACK));
             StackSpec.Builder stack = swarm.received().toBuilder();
             for (StackService.Builder service : stack.getServicesBuilderList()) {
                 // To managers an image is the same with and without it.

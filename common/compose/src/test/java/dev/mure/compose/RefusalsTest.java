@@ -125,7 +125,8 @@ class RefusalsTest {
                 + lines(1000, "      aTHIS: b"))).contains(tooMuch);
 
         for (int i = 0; i <= 30; i++) {
-            Files.writeString(directory.resolve(i + ".yml"), i == 30 ? "" : "include: [%d.yml, %<d.yml]".formatted(i + 1));
+            Files.writeString(directory.resolve(i + ".yml"),
+                    i == 30 ? "" : "include: [%d.yml, %<d.yml]".formatted(i + 1));
         }
         assertThat(refusal("include: [0.yml]")).contains(tooMuch);
 
@@ -141,7 +142,8 @@ class RefusalsTest {
         String yaml = "x-all: &all {image: web}\nservices:\n  s3000: *all\n"
                 + lines(3000, "  sTHIS: {<<: *all, depends_on: [sNEXT]}");
 
-        assertThat(SampleStack.piped(yaml, directory, Map.of()).config().lines().filter(line -> line.endsWith("image: web")))
+        assertThat(SampleStack.piped(yaml, directory, Map.of()).config().lines()
+                .filter(line -> line.endsWith("image: web")))
                 .hasSize(3001);
         assertThat(refusal(yaml).lines()).as("more than managers take")
                 .allMatch(line -> line.startsWith("standard input:2: services: "))
@@ -156,6 +158,7 @@ class RefusalsTest {
 
     private String refusal(String yaml) {
         return String.valueOf(assertThatExceptionOfType(ComposeException.class)
-                .isThrownBy(() -> SampleStack.piped(yaml, directory, Map.of()).stack(SampleStack.STACK)).actual().getMessage());
+                .isThrownBy(() -> SampleStack.piped(yaml, directory, Map.of()).stack(SampleStack.STACK)).actual()
+                .getMessage());
     }
 }

@@ -71,7 +71,8 @@ class SamplesTest {
         }
         assertThat(samples()).hasSizeGreaterThanOrEqualTo(50);
         for (SampleStack sample : samples()) {
-            assertThat(new SampleStack(copy, sample.directoryName(), sample.name()).meaning()).isEqualTo(sample.meaning());
+            assertThat(new SampleStack(copy, sample.directoryName(), sample.name()).meaning())
+                    .isEqualTo(sample.meaning());
         }
     }
 

@@ -10,7 +10,8 @@ public final class FileDocument {
     private FileDocument() {}
 
     public static TemplateObject of(FileView file, FileKind kind) {
-        TemplateObject spec = new TemplateObject().put("Name", file.getName()).put("Labels", LabelJson.toMap(file.getLabelsList()));
+        TemplateObject spec =
+                new TemplateObject().put("Name", file.getName()).put("Labels", LabelJson.toMap(file.getLabelsList()));
         if (kind == FileKind.FILE_KIND_CONFIG) {
             spec.put("Data", Base64.getEncoder().encodeToString(file.getData().toByteArray()));
         }
@@ -20,7 +21,8 @@ public final class FileDocument {
         } else {
             spec.put("Templating", templating);
         }
-        return new TemplateObject().put("ID", file.getId()).put("Version", new TemplateObject().put("Index", file.getVersion()))
+        return new TemplateObject().put("ID", file.getId())
+                .put("Version", new TemplateObject().put("Index", file.getVersion()))
                 .put("CreatedAt", DockerText.of(file.getCreatedAt()))
                 .put("UpdatedAt", DockerText.of(file.getUpdatedAt()))
                 .put("Spec", spec);

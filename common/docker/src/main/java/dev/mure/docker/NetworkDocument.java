@@ -43,7 +43,8 @@ public final class NetworkDocument {
                 LabelJson.toMap(sent.getAuxiliaryAddressesList()));
         TemplateObject document = new OverlayDescription(object.getId(), object.getName(),
                 Instant.ofEpochSecond(created.getSeconds(), created.getNanos()), pool, network.getInternal(),
-                network.getAttachable(), LabelJson.toMap(network.getOptionsList()), LabelJson.toMap(object.getLabelsList()))
+                network.getAttachable(), LabelJson.toMap(network.getOptionsList()),
+                LabelJson.toMap(object.getLabelsList()))
                 .toDocument();
         return services
                 ? document.put("Services", services(view.getServicesList()))
@@ -60,7 +61,8 @@ public final class NetworkDocument {
                         .put("EndpointIP", task.getAddress())
                         .put("Info", new TemplateObject().put("Host", task.getNodeName())));
             }
-            documents.put(service.getName(), new TemplateObject().put("VIP", service.getVirtualIp()).put("Tasks", tasks));
+            documents.put(service.getName(),
+                    new TemplateObject().put("VIP", service.getVirtualIp()).put("Tasks", tasks));
         }
         return documents;
     }

@@ -95,7 +95,8 @@ public final class NodeDocument {
         }
         List<Object> closed = new ArrayList<>();
         for (ClosedPort port : description.getClosedPortsList()) {
-            closed.add(new TemplateObject().put("Protocol", DockerText.of(port.getProtocol())).put("Port", port.getNumber())
+            closed.add(new TemplateObject().put("Protocol", DockerText.of(port.getProtocol()))
+                    .put("Port", port.getNumber())
                     .put("Reason", port.getReason()));
         }
         if (closed.isEmpty()) {

@@ -35,7 +35,8 @@ public final class PortText {
         }
         int[] targetRange = parseRange(ports.substring(last + 1));
         String published = last < 0 ? "" : ports.substring(first + 1, last);
-        int[] publishedRange = published.isEmpty() ? new int[]{0, targetRange[1] - targetRange[0]} : parseRange(published);
+        int[] publishedRange =
+                published.isEmpty() ? new int[]{0, targetRange[1] - targetRange[0]} : parseRange(published);
         int count = publishedRange[1] - publishedRange[0];
         boolean singleTarget = targetRange[0] == targetRange[1];
         if (!singleTarget && count != targetRange[1] - targetRange[0]) {

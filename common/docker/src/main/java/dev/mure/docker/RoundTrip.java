@@ -49,7 +49,8 @@ public final class RoundTrip {
         if (message instanceof SecretReference.Builder secret && !secret.hasFile()) {
             // The secret is only exposed as a variable, but clients treat a secret without a file as an error.
             secret.setFile(
-                    FileTarget.newBuilder().setName(secret.getSecretName()).setUid("0").setGid("0").setMode(DEFAULT_MODE));
+                    FileTarget.newBuilder().setName(secret.getSecretName()).setUid("0").setGid("0")
+                            .setMode(DEFAULT_MODE));
         }
     }
 
@@ -65,7 +66,8 @@ public final class RoundTrip {
 
     private static Message reduce(Message nested, int slots) {
         if (nested instanceof Share share && share.getKindCase() == Share.KindCase.PERCENT) {
-            return Share.newBuilder().setCount(Math.max(1, Math.ceilDiv(share.getPercent() * slots, HUNDRED_PERCENT))).build();
+            return Share.newBuilder().setCount(Math.max(1, Math.ceilDiv(share.getPercent() * slots, HUNDRED_PERCENT)))
+                    .build();
         }
         Message.Builder shown = nested.toBuilder();
         reduce(shown, slots);
@@ -132,7 +134,8 @@ public final class RoundTrip {
         for (int i = 0; i < sent.getRepeatedFieldCount(field); i++) {
             Object sentElement = sent.getRepeatedField(field, i);
             int index = IntStream.range(0, shown.getRepeatedFieldCount(field))
-                    .filter(candidate -> !matched.contains(candidate) && isSameElement(sentElement, shown.getRepeatedField(field, candidate)))
+                    .filter(candidate -> !matched.contains(candidate)
+                            && isSameElement(sentElement, shown.getRepeatedField(field, candidate)))
                     .findFirst()
                     .orElse(-1);
             if (index >= 0 && matched.add(index) && sentElement instanceof Message element) {

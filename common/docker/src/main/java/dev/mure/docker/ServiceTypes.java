@@ -1,22 +1,22 @@
 package dev.mure.docker;
 
-import static dev.mure.docker.GoType.BYTES;
 import static dev.mure.docker.GoType.BOOLEAN;
+import static dev.mure.docker.GoType.BYTES;
+import static dev.mure.docker.GoType.ENUM;
 import static dev.mure.docker.GoType.LABELS;
 import static dev.mure.docker.GoType.NUMBER;
 import static dev.mure.docker.GoType.RATIO;
 import static dev.mure.docker.GoType.STRING;
 import static dev.mure.docker.GoType.STRING_LIST;
 import static dev.mure.docker.GoType.UNSIGNED;
-import static dev.mure.docker.GoType.ENUM;
 import static dev.mure.docker.GoType.always;
+import static dev.mure.docker.GoType.enumWithDefault;
 import static dev.mure.docker.GoType.listOf;
 import static dev.mure.docker.GoType.nullable;
 import static dev.mure.docker.GoType.numberWithDefault;
+import static dev.mure.docker.GoType.omitEmpty;
 import static dev.mure.docker.GoType.pointer;
 import static dev.mure.docker.GoType.struct;
-import static dev.mure.docker.GoType.omitEmpty;
-import static dev.mure.docker.GoType.enumWithDefault;
 
 /**
  * Defines the fields of a service spec that Swarm stores and returns, including those that have no effect in Mure.
@@ -25,9 +25,11 @@ import static dev.mure.docker.GoType.enumWithDefault;
 final class ServiceTypes {
 
     private static final GoType PRIVILEGES = struct(
-            nullable("CredentialSpec", struct(always("Config", STRING), always("File", STRING), always("Registry", STRING))),
-            nullable("SELinuxContext", struct(always("Disable", BOOLEAN), always("User", STRING), always("Role", STRING),
-                    always("Type", STRING), always("Level", STRING))),
+            nullable("CredentialSpec",
+                    struct(always("Config", STRING), always("File", STRING), always("Registry", STRING))),
+            nullable("SELinuxContext",
+                    struct(always("Disable", BOOLEAN), always("User", STRING), always("Role", STRING),
+                            always("Type", STRING), always("Level", STRING))),
             pointer("Seccomp", struct(enumWithDefault("Mode", "default"), omitEmpty("Profile", BYTES))),
             pointer("AppArmor", struct(enumWithDefault("Mode", "default"))),
             always("NoNewPrivileges", BOOLEAN));
@@ -35,37 +37,49 @@ final class ServiceTypes {
     private static final GoType DRIVER = struct(omitEmpty("Name", STRING), omitEmpty("Options", LABELS));
 
     private static final GoType MOUNT = struct(
-            enumWithDefault("Type", "volume"), omitEmpty("Source", STRING), omitEmpty("Target", STRING), omitEmpty("ReadOnly", BOOLEAN),
+            enumWithDefault("Type", "volume"), omitEmpty("Source", STRING), omitEmpty("Target", STRING),
+            omitEmpty("ReadOnly", BOOLEAN),
             pointer("BindOptions", struct(omitEmpty("Propagation", ENUM), omitEmpty("NonRecursive", BOOLEAN),
                     omitEmpty("CreateMountpoint", BOOLEAN), omitEmpty("ReadOnlyNonRecursive", BOOLEAN),
                     omitEmpty("ReadOnlyForceRecursive", BOOLEAN))),
-            pointer("VolumeOptions", struct(omitEmpty("NoCopy", BOOLEAN), omitEmpty("Labels", LABELS), omitEmpty("Subpath", STRING),
-                    pointer("DriverConfig", DRIVER))),
+            pointer("VolumeOptions",
+                    struct(omitEmpty("NoCopy", BOOLEAN), omitEmpty("Labels", LABELS), omitEmpty("Subpath", STRING),
+                            pointer("DriverConfig", DRIVER))),
             pointer("TmpfsOptions",
-                    struct(omitEmpty("SizeBytes", NUMBER), omitEmpty("Mode", UNSIGNED), omitEmpty("Options", listOf(STRING_LIST)))));
+                    struct(omitEmpty("SizeBytes", NUMBER), omitEmpty("Mode", UNSIGNED),
+                            omitEmpty("Options", listOf(STRING_LIST)))));
 
     private static final GoType HEALTHCHECK = struct(
-            omitEmpty("Test", STRING_LIST), omitEmpty("Interval", NUMBER), omitEmpty("Timeout", NUMBER), omitEmpty("StartPeriod", NUMBER),
+            omitEmpty("Test", STRING_LIST), omitEmpty("Interval", NUMBER), omitEmpty("Timeout", NUMBER),
+            omitEmpty("StartPeriod", NUMBER),
             omitEmpty("StartInterval", NUMBER), omitEmpty("Retries", NUMBER));
 
     private static final GoType FILE =
-            struct(always("Name", STRING), always("UID", STRING), always("GID", STRING), numberWithDefault("Mode", 0444));
+            struct(always("Name", STRING), always("UID", STRING), always("GID", STRING),
+                    numberWithDefault("Mode", 0444));
 
     private static final GoType CONTAINER = struct(
-            omitEmpty("Image", STRING), omitEmpty("Labels", LABELS), omitEmpty("Command", STRING_LIST), omitEmpty("Args", STRING_LIST),
-            omitEmpty("Hostname", STRING), omitEmpty("Env", STRING_LIST), omitEmpty("Dir", STRING), omitEmpty("User", STRING),
+            omitEmpty("Image", STRING), omitEmpty("Labels", LABELS), omitEmpty("Command", STRING_LIST),
+            omitEmpty("Args", STRING_LIST),
+            omitEmpty("Hostname", STRING), omitEmpty("Env", STRING_LIST), omitEmpty("Dir", STRING),
+            omitEmpty("User", STRING),
             omitEmpty("Groups", STRING_LIST), pointer("Privileges", PRIVILEGES), pointer("Init", BOOLEAN),
-            omitEmpty("StopSignal", STRING), omitEmpty("TTY", BOOLEAN), omitEmpty("OpenStdin", BOOLEAN), omitEmpty("ReadOnly", BOOLEAN),
+            omitEmpty("StopSignal", STRING), omitEmpty("TTY", BOOLEAN), omitEmpty("OpenStdin", BOOLEAN),
+            omitEmpty("ReadOnly", BOOLEAN),
             omitEmpty("Mounts", listOf(MOUNT)), pointer("StopGracePeriod", NUMBER), pointer("Healthcheck", HEALTHCHECK),
             omitEmpty("Hosts", STRING_LIST),
-            pointer("DNSConfig", struct(omitEmpty("Nameservers", STRING_LIST), omitEmpty("Search", STRING_LIST), omitEmpty("Options", STRING_LIST))),
+            pointer("DNSConfig",
+                    struct(omitEmpty("Nameservers", STRING_LIST), omitEmpty("Search", STRING_LIST),
+                            omitEmpty("Options", STRING_LIST))),
             omitEmpty("Secrets",
                     listOf(struct(nullable("File", FILE), always("SecretID", STRING), always("SecretName", STRING)))),
             omitEmpty("Configs", listOf(struct(pointer("File", FILE), pointer("Runtime", struct()),
                     always("ConfigID", STRING), always("ConfigName", STRING)))),
-            enumWithDefault("Isolation", "default"), omitEmpty("Sysctls", LABELS), omitEmpty("CapabilityAdd", STRING_LIST),
+            enumWithDefault("Isolation", "default"), omitEmpty("Sysctls", LABELS),
+            omitEmpty("CapabilityAdd", STRING_LIST),
             omitEmpty("CapabilityDrop", STRING_LIST),
-            omitEmpty("Ulimits", listOf(struct(always("Name", STRING), always("Hard", NUMBER), always("Soft", NUMBER)))),
+            omitEmpty("Ulimits",
+                    listOf(struct(always("Name", STRING), always("Hard", NUMBER), always("Soft", NUMBER)))),
             omitEmpty("OomScoreAdj", NUMBER));
 
     private static final GoType GENERIC_RESOURCE = struct(
@@ -73,7 +87,8 @@ final class ServiceTypes {
             pointer("DiscreteResourceSpec", struct(omitEmpty("Kind", STRING), omitEmpty("Value", NUMBER))));
 
     private static final GoType RESOURCES = struct(
-            pointer("Limits", struct(omitEmpty("NanoCPUs", NUMBER), omitEmpty("MemoryBytes", NUMBER), omitEmpty("Pids", NUMBER))),
+            pointer("Limits",
+                    struct(omitEmpty("NanoCPUs", NUMBER), omitEmpty("MemoryBytes", NUMBER), omitEmpty("Pids", NUMBER))),
             pointer("Reservations", struct(omitEmpty("NanoCPUs", NUMBER), omitEmpty("MemoryBytes", NUMBER),
                     omitEmpty("GenericResources", listOf(GENERIC_RESOURCE)))),
             pointer("SwapBytes", NUMBER), pointer("MemorySwappiness", NUMBER));
@@ -85,7 +100,8 @@ final class ServiceTypes {
             omitEmpty("Platforms", listOf(struct(omitEmpty("Architecture", STRING), omitEmpty("OS", STRING)))));
 
     static final GoType NETWORKS =
-            listOf(struct(omitEmpty("Target", STRING), omitEmpty("Aliases", STRING_LIST), omitEmpty("DriverOpts", LABELS)));
+            listOf(struct(omitEmpty("Target", STRING), omitEmpty("Aliases", STRING_LIST),
+                    omitEmpty("DriverOpts", LABELS)));
 
     private static final GoType TASK = struct(
             pointer("ContainerSpec", CONTAINER), pointer("Resources", RESOURCES),
@@ -100,7 +116,8 @@ final class ServiceTypes {
             pointer("GlobalJob", struct()));
 
     private static final GoType UPDATE = struct(
-            numberWithDefault("Parallelism", 1), omitEmpty("Delay", NUMBER), enumWithDefault("FailureAction", "pause"), omitEmpty("Monitor", NUMBER),
+            numberWithDefault("Parallelism", 1), omitEmpty("Delay", NUMBER), enumWithDefault("FailureAction", "pause"),
+            omitEmpty("Monitor", NUMBER),
             always("MaxFailureRatio", RATIO), enumWithDefault("Order", "stop-first"));
 
     private static final GoType PORT = struct(

@@ -169,7 +169,8 @@ public final class SpecReader {
                     .filter(candidate -> SpecDocument.dockerName(candidate).equalsIgnoreCase(entry.getKey()))
                     .findFirst()
                     .orElseThrow(() -> new InvalidFieldException(path + entry.getKey(),
-                            oneof.getFields().stream().map(SpecDocument::dockerName).collect(Collectors.joining(", "))));
+                            oneof.getFields().stream().map(SpecDocument::dockerName)
+                                    .collect(Collectors.joining(", "))));
             Message.Builder selected = message.newBuilderForField(field);
             fill(selected, JsonValues.object(entry.getValue(), path + entry.getKey()), path + entry.getKey() + '.');
             message.setField(field, selected.build());

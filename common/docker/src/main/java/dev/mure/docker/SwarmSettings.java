@@ -3,9 +3,9 @@ package dev.mure.docker;
 import static dev.mure.docker.GoType.LABELS;
 import static dev.mure.docker.GoType.UNSIGNED;
 import static dev.mure.docker.GoType.always;
+import static dev.mure.docker.GoType.omitEmpty;
 import static dev.mure.docker.GoType.pointer;
 import static dev.mure.docker.GoType.struct;
-import static dev.mure.docker.GoType.omitEmpty;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;

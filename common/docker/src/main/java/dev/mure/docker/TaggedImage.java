@@ -17,7 +17,8 @@ public record TaggedImage(String name, String digest, ImageChoice choice) {
 
     public static TaggedImage of(String image) {
         ImageName parts = ImageName.parse(image);
-        String digest = parts.tag().flatMap(_ -> parts.digest()).filter(text -> text.startsWith(DIGEST_PREFIX)).orElse("");
+        String digest =
+                parts.tag().flatMap(_ -> parts.digest()).filter(text -> text.startsWith(DIGEST_PREFIX)).orElse("");
         return digest.isEmpty()
                 ? new TaggedImage(image, "", ImageChoice.IMAGE_CHOICE_UNSPECIFIED)
                 : new TaggedImage(parts.withoutDigest().reference(), digest, ImageChoice.IMAGE_CHOICE_LOOK_UP);

@@ -57,7 +57,8 @@ class SpecJsonTest {
     @Test
     void showsEveryFieldOfTheSchemaThatDockerHas() {
         Set<String> inSchema =
-                paths("", JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(EVERYTHING, 1)))));
+                paths("", JsonParser
+                        .parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(EVERYTHING, 1)))));
         // One message of the schema serves for limits and reservations.
         inSchema.removeIf(path -> path.contains("Limits.GenericResources") || path.contains("Reservations.Pids"));
 

@@ -106,6 +106,8 @@ public final class Fuzz {
         String text = input instanceof byte[] bytes
                 ? bytes.length + " bytes " + Base64.getEncoder().encodeToString(bytes)
                 : new String(((String) input).getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8);
-        return text.length() > MAX_SHOWN_LENGTH ? text.substring(0, MAX_SHOWN_LENGTH) + "… (" + text.length() + " characters)" : text;
+        return text.length() > MAX_SHOWN_LENGTH
+                ? text.substring(0, MAX_SHOWN_LENGTH) + "… (" + text.length() + " characters)"
+                : text;
     }
 }

@@ -12,7 +12,8 @@ final class InputMutator {
 
     private static final int MAX_MUTATIONS = 4;
     private static final int MAX_LENGTH = 20_000;
-    private static final List<String> SPECIAL_STRINGS = List.of("", " ", "\0", "\n", "\r\n", "\t", "-", "--", "=", ",", ":", "::",
+    private static final List<String> SPECIAL_STRINGS = List.of("", " ", "\0", "\n", "\r\n", "\t", "-", "--", "=", ",",
+            ":", "::",
             "/",
             "//", "..", "\\", "\"", "'", "{", "}", "{{", "}}", "[", "]", "[]", "{}", "null", "true", "NaN", "Infinity",
             "0", "-0", "-1", "1e9", "1e999999999", "1E-999999999", "2147483648", "-2147483649", "9223372036854775808",

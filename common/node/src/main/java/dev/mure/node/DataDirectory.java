@@ -130,7 +130,8 @@ public final class DataDirectory {
      */
     public Optional<FileLock> lock(String component) throws IOException {
         FileChannel channel =
-                FileChannel.open(path.resolve(component + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                FileChannel.open(path.resolve(component + ".lock"), StandardOpenOption.CREATE,
+                        StandardOpenOption.WRITE);
         DirectoryOwner.inherit(path.resolve(component + ".lock"));
         Optional<FileLock> lock = tryLock(channel);
         if (lock.isEmpty()) {

@@ -25,7 +25,8 @@ final class DirectoryOwner {
     static void inherit(Path created) throws IOException {
         PosixFileAttributes fileAttributes =
                 Files.readAttributes(created, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-        PosixFileAttributes directory = Files.readAttributes(DurableFile.directoryOf(created), PosixFileAttributes.class);
+        PosixFileAttributes directory =
+                Files.readAttributes(DurableFile.directoryOf(created), PosixFileAttributes.class);
         if (fileAttributes.owner().getName().equals(ROOT) && !directory.owner().equals(fileAttributes.owner())) {
             PosixFileAttributeView view =
                     Files.getFileAttributeView(created, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);

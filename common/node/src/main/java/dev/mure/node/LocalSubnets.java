@@ -17,7 +17,9 @@ public final class LocalSubnets {
             return NetworkInterface.networkInterfaces()
                     .flatMap(networkInterface -> networkInterface.getInterfaceAddresses().stream())
                     .flatMap(interfaceAddress -> AddressRange
-                            .parse(interfaceAddress.getAddress().getHostAddress() + "/" + interfaceAddress.getNetworkPrefixLength()).stream())
+                            .parse(interfaceAddress.getAddress().getHostAddress() + "/"
+                                    + interfaceAddress.getNetworkPrefixLength())
+                            .stream())
                     .filter(range -> target.filter(range::contains).isPresent())
                     .findFirst();
         } catch (SocketException e) {

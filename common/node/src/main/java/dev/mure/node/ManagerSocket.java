@@ -19,7 +19,9 @@ public final class ManagerSocket {
     /** Returns the socket of the manager that uses the data directory; empty if the socket does not exist. */
     public static Optional<Path> of(Path dataDir) {
         Path directory = dataDir.toAbsolutePath().normalize();
-        return Stream.of(directory.resolve(NAME), directory.equals(SERVICE_DATA_DIR) ? SERVICE_SOCKET : directory.resolve(NAME))
+        return Stream
+                .of(directory.resolve(NAME),
+                        directory.equals(SERVICE_DATA_DIR) ? SERVICE_SOCKET : directory.resolve(NAME))
                 .filter(Files::exists)
                 .findFirst();
     }

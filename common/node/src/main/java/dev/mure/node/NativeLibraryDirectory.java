@@ -20,7 +20,8 @@ public final class NativeLibraryDirectory {
      * connection is opened.
      */
     public static void configure(Path fallback) {
-        if (System.getProperty(NETTY_WORKDIR_PROPERTY) == null && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
+        if (System.getProperty(NETTY_WORKDIR_PROPERTY) == null
+                && !canExecute(Path.of(System.getProperty("java.io.tmpdir")))
                 && canExecute(fallback)) {
             System.setProperty(NETTY_WORKDIR_PROPERTY, fallback.toString());
         }

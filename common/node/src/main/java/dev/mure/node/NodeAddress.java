@@ -54,7 +54,8 @@ public record NodeAddress(String host, int port) {
 
     /** Resolves the host to all of its addresses. Blocks on name resolution. */
     public List<InetSocketAddress> resolve() throws UnknownHostException {
-        return Arrays.stream(InetAddress.getAllByName(host)).map(address -> new InetSocketAddress(address, port)).toList();
+        return Arrays.stream(InetAddress.getAllByName(host)).map(address -> new InetSocketAddress(address, port))
+                .toList();
     }
 
     @Override

@@ -57,12 +57,14 @@ public final class SystemdNotify {
             address.set(ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.nativeOrder()), 0, AF_UNIX);
             MemorySegment.copy(path, 0, address, ValueLayout.JAVA_BYTE, FAMILY_BYTES, path.length);
             MemorySegment message = arena.allocateFrom(text);
-            int descriptor = (int) nativeFunction("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
-                    ValueLayout.JAVA_INT).invokeExact((int) AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
-            long sent = (long) nativeFunction("sendto", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS,
-                    ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT)
-                    .invokeExact(descriptor, message, message.byteSize() - 1, MSG_NOSIGNAL, address,
-                            FAMILY_BYTES + path.length);
+            int descriptor =
+                    (int) nativeFunction("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
+                            ValueLayout.JAVA_INT).invokeExact((int) AF_UNIX, SOCK_DGRAM_CLOEXEC, 0);
+            long sent =
+                    (long) nativeFunction("sendto", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS,
+                            ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT)
+                            .invokeExact(descriptor, message, message.byteSize() - 1, MSG_NOSIGNAL, address,
+                                    FAMILY_BYTES + path.length);
             int _ = (int) nativeFunction("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(descriptor);
             if (sent < 0) {
                 throw new IllegalStateException("nobody listens on " + socket);

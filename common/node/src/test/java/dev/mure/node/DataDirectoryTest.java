@@ -37,7 +37,8 @@ class DataDirectoryTest {
 
         assertThat(RandomId.isId(id)).isTrue();
         assertThat(DataDirectory.open(temp.resolve("data")).nodeId(new SecureRandom())).isEqualTo(id);
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.path()))).isEqualTo("rwx------");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.path())))
+                .isEqualTo("rwx------");
     }
 
     @Test
@@ -45,7 +46,8 @@ class DataDirectoryTest {
         Set<String> ids = new ConcurrentSkipListSet<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Callable<Boolean>> starts = IntStream.range(0, 32)
-                    .<Callable<Boolean>>mapToObj(i -> () -> ids.add(DataDirectory.open(temp).nodeId(new SecureRandom())))
+                    .<Callable<Boolean>>mapToObj(
+                            i -> () -> ids.add(DataDirectory.open(temp).nodeId(new SecureRandom())))
                     .toList();
             for (Future<Boolean> start : threads.invokeAll(starts)) {
                 start.get();

@@ -28,7 +28,8 @@ class UnresponsiveManagerTest {
         assertThat(here.diagnose(service)).contains("its manager does not run: mure manager --data-dir " + service);
         make("usr/lib/systemd/system", "mure-manager.service");
         assertThat(here.diagnose(service)).contains("its manager does not run: systemctl start mure-manager");
-        assertThat(here.diagnose(byHand)).contains("its manager does not run: mure manager --data-dir '" + byHand + "'");
+        assertThat(here.diagnose(byHand))
+                .contains("its manager does not run: mure manager --data-dir '" + byHand + "'");
         assertThat(here.diagnose(root.resolve("srv"))).isEmpty();
     }
 

@@ -18,7 +18,8 @@ public record ExampleTask(TaskSpec spec, List<String> unrendered) {
 
     public static ExampleTask of(ServiceSpec service) {
         TaskTemplate.Task task = new TaskTemplate.Task("s", service.getName(),
-                SpecTemplates.toLabelMap(service.getLabelsList()), new TaskTemplate.Node("n", "node", "linux", "x86_64"),
+                SpecTemplates.toLabelMap(service.getLabelsList()),
+                new TaskTemplate.Node("n", "node", "linux", "x86_64"),
                 "t",
                 service.getName() + ".1.t", 1);
         List<String> warnings = new ArrayList<>();

@@ -87,9 +87,11 @@ final class FileTargets {
     private static void check(FileTarget file, String base, Set<String> usedPaths, ProblemCollector parent) {
         ProblemCollector problems = parent.entry(file.getName());
         String path = file.getName().startsWith("/") ? file.getName() : base + '/' + file.getName();
-        if (problems.require(PATH.matcher(path).matches() && !path.equals(SECRETS_DIRECTORY), "target " + quote(file.getName())
-                + " is not the path of a file: leave out '.', '..' and '/' at its end")
-                && problems.require(usedPaths.add(path), "target " + quote(path) + " is given twice: use another target")) {
+        if (problems.require(PATH.matcher(path).matches() && !path.equals(SECRETS_DIRECTORY),
+                "target " + quote(file.getName())
+                        + " is not the path of a file: leave out '.', '..' and '/' at its end")
+                && problems.require(usedPaths.add(path),
+                        "target " + quote(path) + " is given twice: use another target")) {
             usedPaths.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
                     .ifPresent(other -> problems.fail("of the targets " + quote(other) + " and " + quote(path)
                             + " one would have to be a directory and a file: use another target"));

@@ -41,7 +41,8 @@ final class MountDefaults {
         if (driver.equals(VolumeDriver.getDefaultInstance())) {
             builder.clearDriverConfig();
         } else {
-            builder.getDriverConfigBuilder().clearOptions().addAllOptions(SpecDefaults.sortByKey(driver.getOptionsList()));
+            builder.getDriverConfigBuilder().clearOptions()
+                    .addAllOptions(SpecDefaults.sortByKey(driver.getOptionsList()));
         }
         return builder.build();
     }

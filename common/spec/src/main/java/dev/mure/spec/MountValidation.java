@@ -31,7 +31,8 @@ final class MountValidation {
             if (problems.checkNoNul(List.of(mount.getSource(), target, mount.getVolumeOptions().getSubpath()))
                     && problems.require(!target.isEmpty(), "target is required, for example "
                             + problems.spelling("type=volume,source=data,target=/data", "data:/data"))) {
-                problems.require(target.startsWith("/") && !segments(target).contains("..") && !normalize(target).equals("/"),
+                problems.require(
+                        target.startsWith("/") && !segments(target).contains("..") && !normalize(target).equals("/"),
                         "the target " + quote(target) + " must be an absolute path in the container, and not /");
                 problems.require(targets.add(normalize(target)),
                         "two have the target " + quote(target) + ": leave one of them out");
@@ -66,7 +67,8 @@ final class MountValidation {
 
     private static void rejectOptions(boolean present, String optionsType, String type, ProblemCollector problems) {
         problems.require(!present,
-                "cannot mix '" + optionsType + problems.spelling("-*", "") + "' options with mount type '" + type + "'");
+                "cannot mix '" + optionsType + problems.spelling("-*", "") + "' options with mount type '" + type
+                        + "'");
     }
 
     private static void checkTmpfs(Mount mount, ProblemCollector problems) {
@@ -75,7 +77,8 @@ final class MountValidation {
         problems.require(options.getSizeBytes() >= 0, problems.spelling("tmpfs-size ", "size ") + options.getSizeBytes()
                 + " is not possible: use a size in bytes, 0 = no limit");
         problems.require(options.getMode() >= 0 && options.getMode() <= MAX_MODE,
-                problems.spelling("tmpfs-mode", "mode") + " must be a file mode such as " + problems.spelling("1777", "01777"));
+                problems.spelling("tmpfs-mode", "mode") + " must be a file mode such as "
+                        + problems.spelling("1777", "01777"));
     }
 
     private static void checkVolume(Mount mount, ProblemCollector problems) {
@@ -106,12 +109,14 @@ final class MountValidation {
         boolean all = options.getReadOnlyForceRecursive();
         String recursive = problems.spelling("bind-recursive=", "bind.recursive: ");
         problems.require(mount.getReadOnly() || !(topLevelOnly || all),
-                recursive + (all ? "readonly" : "writable") + " needs " + problems.spelling("readonly", "read_only: true"));
+                recursive + (all ? "readonly" : "writable") + " needs "
+                        + problems.spelling("readonly", "read_only: true"));
         problems.require(!(all && (topLevelOnly || options.getNonRecursive())),
                 problems.spelling("bind-recursive", "bind.recursive") + " has only one value at a time");
         problems.require(!all || options.getPropagation() == BindOptions.Propagation.RPRIVATE
                 || options.getPropagation() == BindOptions.Propagation.PROPAGATION_UNSPECIFIED,
-                recursive + "readonly needs " + problems.spelling("bind-propagation=", "bind.propagation: ") + "rprivate");
+                recursive + "readonly needs " + problems.spelling("bind-propagation=", "bind.propagation: ")
+                        + "rprivate");
     }
 
     private static ProblemCollector forMount(Mount mount, ProblemCollector problems) {

@@ -1,7 +1,7 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 import static dev.mure.spec.SpecValidation.quote;
+import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.v1.EndpointSpec;
@@ -70,8 +70,9 @@ final class NetworkValidation {
         for (String alias : network.getAliasesList()) {
             problems.entry(alias).require(ALIAS.matcher(alias).matches(), "alias " + quote(alias)
                     + " is not a valid name: use letters, digits, '-' and '_', first and last a letter or digit");
-            problems.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS_PREFIX), "alias " + quoteIfNeeded(alias)
-                    + ": names that begin with " + TASKS_PREFIX + " lead to single tasks: use another one");
+            problems.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS_PREFIX),
+                    "alias " + quoteIfNeeded(alias)
+                            + ": names that begin with " + TASKS_PREFIX + " lead to single tasks: use another one");
         }
     }
 
@@ -83,7 +84,8 @@ final class NetworkValidation {
             IngressPort port = endpoint.getPorts(0);
             int number = port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort();
             problems.field("ports").entry(number).fail("port " + number + ": ingress needs a virtual IP; use "
-                    + problems.spelling("--endpoint-mode vip or mode=host", "endpoint_mode: vip, or mode: host for the port"));
+                    + problems.spelling("--endpoint-mode vip or mode=host",
+                            "endpoint_mode: vip, or mode: host for the port"));
         }
         problems.field("shutdown_delay", "shutdown-delay").checkDuration(endpoint.getShutdownDelay());
         ProblemCollector drain = problems.field("drain_period", "drain-period");

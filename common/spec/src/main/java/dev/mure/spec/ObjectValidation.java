@@ -1,12 +1,12 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 import static dev.mure.spec.SpecValidation.quote;
+import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 
 import com.google.protobuf.ByteString;
 import dev.mure.node.AddressRange;
-import dev.mure.node.SubnetLayout;
 import dev.mure.node.Mtu;
+import dev.mure.node.SubnetLayout;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.node.template.TemplateException;
 import dev.mure.spec.SpecProblem.Kind;

@@ -76,7 +76,8 @@ public record Platforms(List<ImagePlatform> placementPlatforms, List<ImagePlatfo
         String required = Architecture.normalize(platform.getArchitecture());
         String nativeArchitecture = Architecture.normalize(node.getArchitecture());
         return (platform.getOs().isEmpty() || node.getOs().isEmpty() || platform.getOs().equalsIgnoreCase(node.getOs()))
-                && (required.isEmpty() || nativeArchitecture.isEmpty() || required.equals(nativeArchitecture) || required.equals(PREDECESSOR.get(nativeArchitecture))
+                && (required.isEmpty() || nativeArchitecture.isEmpty() || required.equals(nativeArchitecture)
+                        || required.equals(PREDECESSOR.get(nativeArchitecture))
                         || node.getEmulatedArchitecturesList().contains(required));
     }
 

@@ -36,7 +36,8 @@ final class PortValidation {
     private void checkHostPorts(List<PortConfig> ports, ProblemCollector parent) {
         Set<PortConfig> seen = new HashSet<>();
         for (PortConfig port : ports) {
-            ProblemCollector problems = parent.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            ProblemCollector problems =
+                    parent.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
             if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), problems)
                     && problems.require(port.getMode() == PortConfig.PublishMode.HOST, "port " + port.getTargetPort()
                             + " needs " + problems.spelling("mode=host", "mode: host")
@@ -50,7 +51,8 @@ final class PortValidation {
 
     private void checkIngressPorts(List<IngressPort> ports, ProblemCollector parent) {
         for (IngressPort port : ports) {
-            ProblemCollector problems = parent.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
+            ProblemCollector problems =
+                    parent.entry(port.getPublishedPort() == 0 ? port.getTargetPort() : port.getPublishedPort());
             if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), problems)) {
                 checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), problems);
             }
@@ -61,7 +63,8 @@ final class PortValidation {
         }
     }
 
-    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published, ProblemCollector problems) {
+    private static boolean checkNumbers(PortConfig.Protocol protocol, int target, int published,
+            ProblemCollector problems) {
         return problems.require(protocol != PortConfig.Protocol.UNRECOGNIZED,
                 "the protocol is not known to this manager: use TCP or UDP")
                 && checkNumber("target", target, problems)

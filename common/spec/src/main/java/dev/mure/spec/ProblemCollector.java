@@ -59,7 +59,8 @@ final class ProblemCollector {
     /** Returns a collector scoped to a nested field, which the CLI calls {@code flag}. */
     ProblemCollector field(String field, String flag) {
         String path = location.field().isEmpty() ? field : location.field() + '.' + field;
-        return new ProblemCollector(problems, syntax, new Location(location.kind(), location.name(), path, location.entry()),
+        return new ProblemCollector(problems, syntax,
+                new Location(location.kind(), location.name(), path, location.entry()),
                 flag);
     }
 

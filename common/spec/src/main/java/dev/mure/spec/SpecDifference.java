@@ -63,7 +63,8 @@ public final class SpecDifference {
     private void compare(String path, FieldDescriptor field, Message before, Message after) {
         if (field.isRepeated()) {
             compareLists(path, (List<?>) before.getField(field), (List<?>) after.getField(field));
-        } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE && !isScalarMessage(before.getField(field))) {
+        } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                && !isScalarMessage(before.getField(field))) {
             compare(path + '.', (Message) before.getField(field), (Message) after.getField(field));
         } else {
             add(path, formatValue(before, field), formatValue(after, field));
@@ -145,7 +146,9 @@ public final class SpecDifference {
     }
 
     private static String formatList(List<?> values) {
-        return values.isEmpty() ? NONE : values.stream().map(SpecDifference::formatValue).collect(Collectors.joining(" "));
+        return values.isEmpty()
+                ? NONE
+                : values.stream().map(SpecDifference::formatValue).collect(Collectors.joining(" "));
     }
 
     private static String formatValue(Object value) {

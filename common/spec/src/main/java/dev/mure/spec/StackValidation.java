@@ -1,7 +1,7 @@
 package dev.mure.spec;
 
-import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 import static dev.mure.spec.SpecValidation.quote;
+import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 
 import dev.mure.node.AddressRange;
 import dev.mure.spec.SpecProblem.Kind;
@@ -91,8 +91,9 @@ public final class StackValidation {
     private static void checkUnique(Kind kind, List<String> names, ProblemCollector problems) {
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         for (String name : names) {
-            problems.object(kind, name).withSubject(ObjectValidation.kindName(kind) + " " + quoteIfNeeded(name)).require(seen.add(name),
-                    "is there twice: give one of them another name");
+            problems.object(kind, name).withSubject(ObjectValidation.kindName(kind) + " " + quoteIfNeeded(name))
+                    .require(seen.add(name),
+                            "is there twice: give one of them another name");
         }
     }
 
@@ -101,7 +102,8 @@ public final class StackValidation {
         stack.getServicesList()
                 .forEach(service -> dependencies.put(service.getSpec().getName(), service.getDependsOnList()));
         dependencies.forEach((service, names) -> names.stream().filter(name -> !dependencies.containsKey(name))
-                .forEach(name -> problems.object(Kind.SERVICE, service).field("depends_on", "service " + quoteIfNeeded(service))
+                .forEach(name -> problems.object(Kind.SERVICE, service)
+                        .field("depends_on", "service " + quoteIfNeeded(service))
                         .fail("depends on " + quoteIfNeeded(name) + ", which is no service of the stack")));
         Set<String> visited = new HashSet<>();
         for (String service : dependencies.keySet()) {

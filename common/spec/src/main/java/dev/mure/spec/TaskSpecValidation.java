@@ -123,7 +123,9 @@ final class TaskSpecValidation {
 
     private static void checkHealthDuration(Duration duration, ProblemCollector problems) {
         if (problems.checkDuration(duration)) {
-            problems.require(Durations.compare(duration, Durations.ZERO) == 0 || Durations.compare(duration, MIN_HEALTH_DURATION) >= 0,
+            problems.require(
+                    Durations.compare(duration, Durations.ZERO) == 0
+                            || Durations.compare(duration, MIN_HEALTH_DURATION) >= 0,
                     Durations.toString(duration) + " is too short: use 0 or at least 1ms");
         }
     }
@@ -181,7 +183,8 @@ final class TaskSpecValidation {
                 problems.field("reservations.generic_resources", "generic-resource"));
         ProblemCollector swap = problems.field("swap_bytes", "memory-swap");
         swap.require(!resources.hasSwapBytes() || limits.getMemoryBytes() > 0,
-                "swap is counted beside a memory limit: give " + problems.spelling("limit-memory", "mem_limit") + " as well");
+                "swap is counted beside a memory limit: give " + problems.spelling("limit-memory", "mem_limit")
+                        + " as well");
         swap.require(resources.getSwapBytes() >= -1, "use a number of bytes, or -1 for no limit");
         problems.field("memory_swappiness", "memory-swappiness").require(
                 resources.getMemorySwappiness() >= 0 && resources.getMemorySwappiness() <= 100,

@@ -46,7 +46,8 @@ public final class AuthorityFile {
             return Optional.of(CertificateAuthority.parse(Pem.decodeAll(Pem.CERTIFICATE, text, 1).getFirst(),
                     Pem.decodeAll(Pem.PRIVATE_KEY, text, 1).getFirst()));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(file + " is damaged (" + e.getMessage() + "): empty the data directory and begin anew",
+            throw new IOException(
+                    file + " is damaged (" + e.getMessage() + "): empty the data directory and begin anew",
                     e);
         }
     }

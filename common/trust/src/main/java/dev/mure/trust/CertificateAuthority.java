@@ -83,7 +83,8 @@ public final class CertificateAuthority {
                 .addRDN(BCStyle.CN, ROOT_NAME).build();
         try {
             X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(name, randomSerial(random),
-                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(now.plus(ROOT_LIFETIME)), name, keys.getPublic())
+                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(now.plus(ROOT_LIFETIME)), name,
+                    keys.getPublic())
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(ROOT_PATH_LENGTH))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign))
                     .addExtension(Extension.subjectKeyIdentifier, false, EXTENSION_UTILS.createSubjectKeyIdentifier(
@@ -181,7 +182,8 @@ public final class CertificateAuthority {
      */
     public X509Certificate issue(PublicKey key, NodeIdentity node, ServerNames hosts, Duration lifetime,
             RandomGenerator random, Instant now) {
-        return issue(key, new CertificateSubject(node.nodeId(), node.role().unit(), node.clusterId()), extendedKeyUsage(node.role()),
+        return issue(key, new CertificateSubject(node.nodeId(), node.role().unit(), node.clusterId()),
+                extendedKeyUsage(node.role()),
                 subjectAltNames(node, hosts), lifetime, random, now);
     }
 
@@ -216,32 +218,37 @@ public final class CertificateAuthority {
         X509Certificate next = successor.certificate();
         Instant notAfter = capExpiry(next.getNotAfter().toInstant(), now);
         try {
-            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),
-                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(notAfter), subjectName(next), next.getPublicKey())
-                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
-                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign))
-                    .addExtension(Extension.subjectKeyIdentifier, false, subjectKeyId(next))
-                    .addExtension(Extension.authorityKeyIdentifier, false, authorityKeyId());
+            X509v3CertificateBuilder builder =
+                    new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),
+                            Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(notAfter), subjectName(next),
+                            next.getPublicKey())
+                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+                            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign))
+                            .addExtension(Extension.subjectKeyIdentifier, false, subjectKeyId(next))
+                            .addExtension(Extension.authorityKeyIdentifier, false, authorityKeyId());
             return new OutgoingRoot(root, sign(builder, key));
         } catch (CertIOException e) {
             throw encodingFailure(e);
         }
     }
 
-    private X509Certificate issue(PublicKey key, CertificateSubject holder, ExtendedKeyUsage extendedKeyUsage, GeneralNames subjectAltNames,
+    private X509Certificate issue(PublicKey key, CertificateSubject holder, ExtendedKeyUsage extendedKeyUsage,
+            GeneralNames subjectAltNames,
             Duration lifetime, RandomGenerator random, Instant now) {
         X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, holder.organisation())
                 .addRDN(BCStyle.OU, holder.unit())
                 .addRDN(BCStyle.CN, holder.name())
                 .build();
         try {
-            X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),
-                    Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(capExpiry(now.plus(lifetime), now)), subject, key)
-                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
-                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
-                    .addExtension(Extension.extendedKeyUsage, false, extendedKeyUsage)
-                    .addExtension(Extension.subjectAlternativeName, false, subjectAltNames)
-                    .addExtension(Extension.authorityKeyIdentifier, false, authorityKeyId());
+            X509v3CertificateBuilder builder =
+                    new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),
+                            Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(capExpiry(now.plus(lifetime), now)),
+                            subject, key)
+                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+                            .addExtension(Extension.extendedKeyUsage, false, extendedKeyUsage)
+                            .addExtension(Extension.subjectAlternativeName, false, subjectAltNames)
+                            .addExtension(Extension.authorityKeyIdentifier, false, authorityKeyId());
             return sign(builder, this.key);
         } catch (CertIOException e) {
             throw encodingFailure(e);
@@ -288,7 +295,8 @@ public final class CertificateAuthority {
     private static SubjectKeyIdentifier subjectKeyId(X509Certificate root) {
         byte[] extension = root.getExtensionValue(Extension.subjectKeyIdentifier.getId());
         return extension == null
-                ? EXTENSION_UTILS.createSubjectKeyIdentifier(SubjectPublicKeyInfo.getInstance(root.getPublicKey().getEncoded()))
+                ? EXTENSION_UTILS
+                        .createSubjectKeyIdentifier(SubjectPublicKeyInfo.getInstance(root.getPublicKey().getEncoded()))
                 : SubjectKeyIdentifier.getInstance(ASN1OctetString.getInstance(extension).getOctets());
     }
 

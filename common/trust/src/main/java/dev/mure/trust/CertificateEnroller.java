@@ -28,7 +28,8 @@ public final class CertificateEnroller {
      * @param root the CA that signed the certificate
      * @param outgoing the root being replaced, during a root rotation
      */
-    public record IssuedCertificate(X509Certificate certificate, RootCertificate root, Optional<OutgoingRoot> outgoing) {
+    public record IssuedCertificate(X509Certificate certificate, RootCertificate root,
+            Optional<OutgoingRoot> outgoing) {
 
         /**
          * Parses the DER-encoded parts of a response.
@@ -37,7 +38,8 @@ public final class CertificateEnroller {
          *     is no outgoing root
          * @throws IOException if a part is not a certificate
          */
-        public static IssuedCertificate parse(byte[] certificate, byte[] root, byte[] outgoingRoot, byte[] crossCertificate)
+        public static IssuedCertificate parse(byte[] certificate, byte[] root, byte[] outgoingRoot,
+                byte[] crossCertificate)
                 throws IOException {
             try {
                 return new IssuedCertificate(Certificates.parse(certificate), RootCertificate.parse(root),

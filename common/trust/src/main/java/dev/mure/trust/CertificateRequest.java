@@ -46,7 +46,8 @@ public final class CertificateRequest {
                                 new GeneralNames(names.encoded().toArray(GeneralName[]::new)))));
             }
             return request
-                    .build(new JcaContentSignerBuilder(CertificateAuthority.SIGNATURE_ALGORITHM).build(keys.getPrivate()))
+                    .build(new JcaContentSignerBuilder(CertificateAuthority.SIGNATURE_ALGORITHM)
+                            .build(keys.getPrivate()))
                     .getEncoded();
         } catch (OperatorCreationException | IOException e) {
             throw new IllegalStateException("a key of our own can't sign", e);

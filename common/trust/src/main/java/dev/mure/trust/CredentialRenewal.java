@@ -62,7 +62,8 @@ public final class CredentialRenewal {
      * @param signerByKey calls a manager without presenting the certificate, for when it is not currently valid
      * @param confirmer reports the root in use when the cluster's record of it is stale
      */
-    public CredentialRenewal(DataDirectory directory, NodeTls tls, CertificateEnroller.Signer signer, CertificateEnroller.Signer signerByKey,
+    public CredentialRenewal(DataDirectory directory, NodeTls tls, CertificateEnroller.Signer signer,
+            CertificateEnroller.Signer signerByKey,
             CertificateEnroller.Confirmer confirmer, RandomGenerator random) {
         this.directory = directory;
         this.file = new CredentialFile(directory);
@@ -121,7 +122,8 @@ public final class CredentialRenewal {
         try {
             reloadFromDisk();
             Instant due = RenewalTime.of(tls.credentials().certificate(), jitter);
-            if ((!now.isBefore(due) || !matchesDesired() || !isValidAt(now) || (lacksNames() && !isBackingOff(namesRetryAt, now)))
+            if ((!now.isBefore(due) || !matchesDesired() || !isValidAt(now)
+                    || (lacksNames() && !isBackingOff(namesRetryAt, now)))
                     && !isBackingOff(retryAt, now)) {
                 renew(now);
             }
@@ -133,7 +135,8 @@ public final class CredentialRenewal {
             }
         } catch (UnknownKeyException e) {
             retryAt = now.plus(SLOW_RETRY_DELAY);
-            log.warn("The certificate, good from {}, can't be renewed: {}", tls.credentials().formatValidity(), e.getMessage());
+            log.warn("The certificate, good from {}, can't be renewed: {}", tls.credentials().formatValidity(),
+                    e.getMessage());
             boolean _ = keyRejected.complete(e.getMessage());
         } catch (IOException e) {
             failures++;
@@ -163,8 +166,11 @@ public final class CredentialRenewal {
         if (!matchesDesired() || shouldDropOutgoingRoot()) {
             return URGENT_RETRY_DELAY;
         }
-        Duration maxDelay = needsConfirmation() ? URGENT_RETRY_DELAY.multipliedBy(1L << Math.min(confirmationFailures, MAX_BACKOFF_DOUBLINGS)) : POLL_INTERVAL;
-        Instant next = isValidAt(now) ? RenewalTime.of(tls.credentials().certificate(), jitter) : now.plus(URGENT_RETRY_DELAY);
+        Duration maxDelay = needsConfirmation()
+                ? URGENT_RETRY_DELAY.multipliedBy(1L << Math.min(confirmationFailures, MAX_BACKOFF_DOUBLINGS))
+                : POLL_INTERVAL;
+        Instant next =
+                isValidAt(now) ? RenewalTime.of(tls.credentials().certificate(), jitter) : now.plus(URGENT_RETRY_DELAY);
         Duration delay = Duration.between(now, next.isBefore(retryAt) ? retryAt : next);
         return delay.compareTo(maxDelay) > 0 || delay.isNegative() || delay.isZero() ? maxDelay : delay;
     }
@@ -187,7 +193,9 @@ public final class CredentialRenewal {
             reloadFromDisk();
             if (tls.credentials().equals(previous)) {
                 CertificateEnroller enroller = new CertificateEnroller(file);
-                adopt(previous.isValidAt(now) ? enroller.renew(previous, signer) : enroller.reissue(previous, signerByKey));
+                adopt(previous.isValidAt(now)
+                        ? enroller.renew(previous, signer)
+                        : enroller.reissue(previous, signerByKey));
                 checkClockSkew(now);
                 backOffIfNamesMissing(now);
             }

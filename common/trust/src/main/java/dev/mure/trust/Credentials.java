@@ -56,7 +56,8 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     }
 
     /** Creates the credentials of a cluster's first manager, without host names. */
-    public static Credentials ofFirstManager(CertificateAuthority authority, NodeIdentity identity, RandomGenerator random,
+    public static Credentials ofFirstManager(CertificateAuthority authority, NodeIdentity identity,
+            RandomGenerator random,
             Instant now) {
         return ofFirstManager(authority, identity, ServerNames.NONE, random, now);
     }

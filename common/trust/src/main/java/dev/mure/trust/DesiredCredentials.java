@@ -26,7 +26,8 @@ public record DesiredCredentials(NodeRole role, Set<String> revokedKeys, Optiona
 
     /** Returns a copy in which the root of these credentials is confirmed to the cluster. */
     DesiredCredentials withConfirmedRoot(Credentials credentials) {
-        return new DesiredCredentials(role, revokedKeys, root.map(status -> new RootStatus(status.desiredDigest(), status.rotating(),
-                credentials.rootDigest())));
+        return new DesiredCredentials(role, revokedKeys,
+                root.map(status -> new RootStatus(status.desiredDigest(), status.rotating(),
+                        credentials.rootDigest())));
     }
 }

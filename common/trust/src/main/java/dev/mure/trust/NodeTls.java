@@ -97,7 +97,8 @@ public final class NodeTls {
         private final Set<OperatorRole> operatorRoles;
         private final Predicate<X509Certificate> knownPeer;
 
-        ClusterTrustManager(Set<NodeRole> nodeRoles, Set<OperatorRole> operatorRoles, Predicate<X509Certificate> knownPeer) {
+        ClusterTrustManager(Set<NodeRole> nodeRoles, Set<OperatorRole> operatorRoles,
+                Predicate<X509Certificate> knownPeer) {
             this.nodeRoles = Set.copyOf(nodeRoles);
             this.operatorRoles = Set.copyOf(operatorRoles);
             this.knownPeer = knownPeer;

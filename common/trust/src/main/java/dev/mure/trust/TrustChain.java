@@ -57,7 +57,8 @@ final class TrustChain {
         Arrays.stream(chain)
                 .skip(1)
                 .limit(MAX_INTERMEDIATES)
-                .filter(intermediate -> intermediate.getSubjectX500Principal().equals(chain[0].getIssuerX500Principal()))
+                .filter(intermediate -> intermediate.getSubjectX500Principal()
+                        .equals(chain[0].getIssuerX500Principal()))
                 .forEach(intermediate -> paths.add(List.of(chain[0], intermediate)));
         return paths;
     }

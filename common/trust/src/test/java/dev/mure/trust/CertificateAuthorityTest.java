@@ -143,7 +143,8 @@ class CertificateAuthorityTest {
         String subjectKey = "2.5.29.14";
         String authorityKey = "2.5.29.35";
         X509Certificate cross =
-                cluster.authority.crossSign(cluster.successor().root(), cluster.random, Instant.now()).crossCertificate();
+                cluster.authority.crossSign(cluster.successor().root(), cluster.random, Instant.now())
+                        .crossCertificate();
         assertThat(cross.getSubjectX500Principal()).isEqualTo(cross.getIssuerX500Principal());
         assertThat(cross.getExtensionValue(subjectKey)).isNotNull();
         assertThat(cross.getExtensionValue(authorityKey)).isNotNull();

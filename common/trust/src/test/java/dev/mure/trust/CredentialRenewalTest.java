@@ -167,8 +167,10 @@ class CredentialRenewalTest {
         enrolAsManagerWithoutHosts();
         CredentialRenewal renewal = new CredentialRenewal(directory, tls, request -> {
             asked.incrementAndGet();
-            return new CertificateEnroller.IssuedCertificate(cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
-                    cluster.random, issued), cluster.authority.root(), Optional.empty());
+            return new CertificateEnroller.IssuedCertificate(
+                    cluster.authority.issue(CertificateRequest.parse(request).publicKey(), MANAGER,
+                            cluster.random, issued),
+                    cluster.authority.root(), Optional.empty());
         }, cluster.signer(MANAGER, issued), told::add, cluster.random);
         for (int second = 0; second < 3_600; second++) {
             renewal.step(issued.plusSeconds(second));
@@ -253,7 +255,8 @@ class CredentialRenewalTest {
         assertThat(file.read()).contains(tls.credentials());
         assertThat(told).containsExactly(successor.root());
 
-        renewal.setDesired(new DesiredCredentials(NodeRole.WORKER, Set.of(), Optional.of(new RootStatus(newRoot, false, newRoot))));
+        renewal.setDesired(new DesiredCredentials(NodeRole.WORKER, Set.of(),
+                Optional.of(new RootStatus(newRoot, false, newRoot))));
         renewal.step(issued);
         assertThat(tls.credentials().outgoing()).isEmpty();
         assertThat(file.read()).contains(tls.credentials());

@@ -110,11 +110,13 @@ class NodeTlsTest {
     @Test
     void aTokenAcceptsTheManagersOfItsClusterOnly() throws Exception {
         JoinToken token = JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random));
-        assertThat(handshake(manager, manager.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token))).isNotNull();
+        assertThat(handshake(manager, manager.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token)))
+                .isNotNull();
         JoinToken others =
                 JoinToken.of(new TestAuthority().authority.root(), JoinToken.newSecret(cluster.random));
         assertThatThrownBy(
-                () -> handshake(manager, manager.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(others)))
+                () -> handshake(manager, manager.trustManager(MANAGERS), manager2,
+                        NodeTls.trustManagerPinnedBy(others)))
                 .isInstanceOf(SSLException.class);
     }
 
@@ -162,7 +164,9 @@ class NodeTlsTest {
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         for (RootCertificate root : List.of(cluster.authority.root(), successor.root())) {
             JoinToken token = JoinToken.of(root, JoinToken.newSecret(cluster.random));
-            assertThat(handshake(renewed, renewed.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token))).isNotNull();
+            assertThat(
+                    handshake(renewed, renewed.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token)))
+                    .isNotNull();
         }
     }
 

@@ -42,7 +42,8 @@ class TrustFuzzTest {
     @Test
     void keysOfOperators() {
         KeyPair keys = NodeKey.generate();
-        Fuzz.allowing(IllegalArgumentException.class).fuzzBytes(List.of(keys.getPublic().getEncoded()), OperatorKey::parse);
+        Fuzz.allowing(IllegalArgumentException.class).fuzzBytes(List.of(keys.getPublic().getEncoded()),
+                OperatorKey::parse);
     }
 
     @Test

@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
-import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.cluster.CpuTime;
+import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineApi;
 import dev.mure.it.traffic.EngineHosts;

@@ -59,7 +59,8 @@ final class IdleElectionsBenchmark implements Benchmark {
             }
             json.addProperty("elections", (int) (sum(cluster, ELECTIONS) - electionsBefore));
             json.addProperty("leader_changes", (int) (sum(cluster, LEADERS) - leadersBefore));
-            json.addProperty("terms", (int) (ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term") - termBefore));
+            json.addProperty("terms",
+                    (int) (ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term") - termBefore));
         }
         return json;
     }

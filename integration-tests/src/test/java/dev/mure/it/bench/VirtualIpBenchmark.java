@@ -3,8 +3,8 @@ package dev.mure.it.bench;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
-import dev.mure.it.ObservedService;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.ObservedService;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;

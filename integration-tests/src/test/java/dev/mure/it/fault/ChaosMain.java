@@ -40,7 +40,8 @@ public final class ChaosMain {
     /** Runs it. */
     public static void main(String[] arguments) {
         try {
-            CommandLineOptions options = new CommandLineOptions(List.of(arguments), List.of("--minutes", "--seed", "--fault"), List.of());
+            CommandLineOptions options =
+                    new CommandLineOptions(List.of(arguments), List.of("--minutes", "--seed", "--fault"), List.of());
             String only = options.choice("--fault", Stream
                     .concat(Stream.of(ANY), Stream.of(ManagerFault.values()).map(ManagerFault::name))
                     .toArray(String[]::new));

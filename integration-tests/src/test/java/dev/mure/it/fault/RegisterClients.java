@@ -136,7 +136,8 @@ final class RegisterClients implements AutoCloseable {
     }
 
     private void record(String register, int client, RegisterOperation.Call call, long invoked, long returned) {
-        Optional.ofNullable(histories.get(register)).orElseThrow().add(new RegisterOperation(client, call, invoked, returned));
+        Optional.ofNullable(histories.get(register)).orElseThrow()
+                .add(new RegisterOperation(client, call, invoked, returned));
     }
 
     /** Ends the clients; what they saw must be what one register each would have shown. Returns how many operations that were. */

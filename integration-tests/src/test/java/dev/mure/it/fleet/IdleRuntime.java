@@ -1,19 +1,19 @@
 package dev.mure.it.fleet;
 
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.SpecSupport;
 import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.agent.runtime.UsageSample;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.PortConfig;
 import java.net.InetSocketAddress;

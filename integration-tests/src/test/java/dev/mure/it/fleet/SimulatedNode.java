@@ -11,8 +11,8 @@ import dev.mure.agent.session.StatusOutbox;
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.streams.TaskStreams;
-import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.task.SupervisionSettings;
+import dev.mure.agent.task.TaskRegistry;
 import dev.mure.features.FeatureLevel;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.JoinToken;
@@ -84,9 +84,11 @@ final class SimulatedNode implements AutoCloseable {
                         new TaskRegistry(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
                 TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dial);
                 ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
-            cluster.update(record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index()));
+            cluster.update(
+                    record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index()));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
-                    new QueryHandler(runtime, streams, tasks), images, new RouteAssembler(), dial, settings, random, _ -> {},
+                    new QueryHandler(runtime, streams, tasks), images, new RouteAssembler(), dial, settings, random,
+                    _ -> {},
                     () -> "", Optional::empty).run();
         }
     }

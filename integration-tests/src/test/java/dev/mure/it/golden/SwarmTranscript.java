@@ -36,7 +36,8 @@ public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> 
                 .replaceAll("\\bh([45])\\b", "w$1");
         return new SwarmTranscript(
                 EXCHANGE.matcher(recorded).results()
-                        .map(found -> new RecordedCommand(found.group(1), found.group(2), Integer.parseInt(found.group(3))))
+                        .map(found -> new RecordedCommand(found.group(1), found.group(2),
+                                Integer.parseInt(found.group(3))))
                         .toList(),
                 Stream.of(GoldenText.read("swarm/differences.txt").split("\n\n")).map(Difference::parse).toList());
     }

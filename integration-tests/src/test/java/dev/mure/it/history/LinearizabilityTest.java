@@ -75,7 +75,8 @@ class LinearizabilityTest {
             }
             RegisterOperation read = history.get(forged);
             history.set(forged,
-                    new RegisterOperation(read.client(), new RegisterOperation.Read(1_000_000), read.invoked(), read.returned()));
+                    new RegisterOperation(read.client(), new RegisterOperation.Read(1_000_000), read.invoked(),
+                            read.returned()));
             assertThat(Linearizability.violation(history, 0)).as("seed %s", seed).isPresent();
         }
     }

@@ -45,7 +45,8 @@ record ManualPage(String text) {
         List<ManualStep> steps = new ArrayList<>();
         for (Matcher block = BLOCK.matcher(text); block.find();) {
             for (Matcher step = STEP.matcher(block.group(1)); step.find();) {
-                steps.add(new ManualStep(step.group(1), step.group(2).lines().filter(line -> !line.isBlank()).toList()));
+                steps.add(
+                        new ManualStep(step.group(1), step.group(2).lines().filter(line -> !line.isBlank()).toList()));
             }
         }
         assertThat(steps).as("a step for each prompt").isNotEmpty()

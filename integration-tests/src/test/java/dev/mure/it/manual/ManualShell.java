@@ -21,7 +21,8 @@ final class ManualShell {
     static void type(MureCli reader, List<ManualStep> steps) throws IOException {
         try (TestFolder directory = TestFolder.create()) {
             Path seen = directory.folder("seen");
-            StringBuilder script = new StringBuilder("export no_proxy=localhost; cd " + directory.folder("empty") + "\n");
+            StringBuilder script =
+                    new StringBuilder("export no_proxy=localhost; cd " + directory.folder("empty") + "\n");
             for (int i = 0; i < steps.size(); i++) {
                 ManualStep step = steps.get(i);
                 script.append("{ %s\n} >%s 2>&1\n".formatted(step.command(), seen.resolve(i + ".out")))

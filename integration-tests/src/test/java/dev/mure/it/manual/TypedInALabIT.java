@@ -17,7 +17,8 @@ class TypedInALabIT {
     @Test
     void theTutorialWorksAsTypedAndLeavesNothing() throws IOException {
         // The one thing that is not as it stands: other tests share this machine's ports.
-        ManualPage tutorial = new ManualPage(ManualPage.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
+        ManualPage tutorial =
+                new ManualPage(ManualPage.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
         try (TestFolder home = TestFolder.create()) {
             MureCli reader = MureCli.withoutCluster(home).with("MURE_LAB", "it-" + UUID.randomUUID());
             try {

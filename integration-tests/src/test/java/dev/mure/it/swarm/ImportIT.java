@@ -82,7 +82,8 @@ class ImportIT {
         assertThat(refused.exitCode()).as("%s", refused).isEqualTo(1);
         assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
         assertThat(refused.err().lines()).hasSize(2).endsWith("mure: nothing was changed");
-        mure.type(refused.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ") + directory.resolve("more.conf"))
+        mure.type(refused.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ")
+                + directory.resolve("more.conf"))
                 .succeeded();
         assertThat(move("--plan", "shop").succeeded()).containsPattern("shop_db +2 +a1, a2 +7001 +data-")
                 .endsWith("Nothing is in the way.\n");

@@ -51,7 +51,8 @@ class PublishedPortsIT {
     }
 
     private static void noneIsLost(int port, Runnable changes) {
-        try (RequestLoad visits = RequestLoad.toPort(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {
+        try (RequestLoad visits =
+                RequestLoad.toPort(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {
             changes.run();
             RequestLoad.Count count = visits.end();
             assertThat(count.losses()).isEmpty();

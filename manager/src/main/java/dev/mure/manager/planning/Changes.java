@@ -110,7 +110,8 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
                 .map(Task::getNodeId)
                 .distinct()
                 .flatMap(node -> after.tasksOnNode(node).stream());
-        boolean revisionsDeleted = removed.stream().anyMatch(id -> after.revisionsOf(id).size() < before.revisionsOf(id).size());
+        boolean revisionsDeleted =
+                removed.stream().anyMatch(id -> after.revisionsOf(id).size() < before.revisionsOf(id).size());
         return Stream.concat(placed, revisionsDeleted ? after.unassignedTasks().stream() : Stream.empty())
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY);
     }

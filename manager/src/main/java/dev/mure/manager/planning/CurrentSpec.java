@@ -98,7 +98,9 @@ public final class CurrentSpec {
         if (equal(other.get(), spec.get())) {
             return Difference.NONE;
         }
-        return equal(withoutNodeSelection(other.get()), withoutNodeSelection(spec.get())) ? Difference.PLACEMENT : Difference.OTHER;
+        return equal(withoutNodeSelection(other.get()), withoutNodeSelection(spec.get()))
+                ? Difference.PLACEMENT
+                : Difference.OTHER;
     }
 
     /** True if the tasks of two revisions of a service are interchangeable. */
@@ -131,8 +133,9 @@ public final class CurrentSpec {
 
     /** Compares specs, allowing for the several names of one image. */
     private static boolean equal(TaskSpec first, TaskSpec other) {
-        return first.equals(other) || (ImageName.isSameImage(first.getContainer().getImage(), other.getContainer().getImage())
-                && withImageOf(first, other).equals(other));
+        return first.equals(other)
+                || (ImageName.isSameImage(first.getContainer().getImage(), other.getContainer().getImage())
+                        && withImageOf(first, other).equals(other));
     }
 
     /** Returns the spec with the other spec's spelling of the image. */

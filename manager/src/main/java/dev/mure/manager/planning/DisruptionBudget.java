@@ -88,7 +88,8 @@ public final class DisruptionBudget {
     }
 
     private boolean countsAsUnavailable(Slot slot) {
-        boolean running = slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
+        boolean running = slot.tasks().stream()
+                .anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
         return !running && !slot.desiredTasks().isEmpty() && (service.hasMaxUnavailable() || mayRecover(slot));
     }
 
@@ -101,9 +102,11 @@ public final class DisruptionBudget {
         boolean failed = progress
                 .filter(entry -> !entry.getFailedTaskId().isEmpty() && entry.getSettledClockMillis() > 0)
                 .isPresent();
-        boolean crashLooping = desiredTasks.stream().anyMatch(task -> task.getRestart().getInARow() >= CRASH_LOOP_RESTARTS);
+        boolean crashLooping =
+                desiredTasks.stream().anyMatch(task -> task.getRestart().getInARow() >= CRASH_LOOP_RESTARTS);
         boolean stepStarted = progress.filter(entry -> entry.getStartedClockMillis() > 0).isPresent();
-        boolean placed = desiredTasks.stream().anyMatch(task -> !isUnschedulable(task) && !EffectiveTaskState.isLost(state, task));
+        boolean placed = desiredTasks.stream()
+                .anyMatch(task -> !isUnschedulable(task) && !EffectiveTaskState.isLost(state, task));
         return !failed && !crashLooping && (stepStarted || placed) && nowMillis < recoveryDeadlineMillis(slot);
     }
 

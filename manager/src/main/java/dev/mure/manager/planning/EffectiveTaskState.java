@@ -39,12 +39,14 @@ public final class EffectiveTaskState {
 
     /** True if the task is desired and is not terminated, lost or on a leaving node. */
     public static boolean holdsSlot(ClusterState state, Task task) {
-        return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task) && !isOnLeavingNode(state, task);
+        return TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !isLost(state, task)
+                && !isOnLeavingNode(state, task);
     }
 
     /** True if the task holds its slot and may be running: its desired state is RUNNING and it has a node. */
     public static boolean mayBeRunning(ClusterState state, Task task) {
-        return holdsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING && !isUnassigned(task);
+        return holdsSlot(state, task) && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                && !isUnassigned(task);
     }
 
     /** True if nothing of the task runs, as far as can be known, so that a successor may start. */

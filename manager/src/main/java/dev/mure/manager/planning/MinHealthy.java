@@ -19,7 +19,9 @@ public final class MinHealthy {
      */
     public static long millis(ClusterState state, UpdateConfig policy, Task task) {
         long configured = StateTime.millis(policy.getMinHealthy());
-        return configured == 0 && !hasHealthCheck(state, task) && runsAlongsideAnother(state, task) ? monitorMillis(policy) : configured;
+        return configured == 0 && !hasHealthCheck(state, task) && runsAlongsideAnother(state, task)
+                ? monitorMillis(policy)
+                : configured;
     }
 
     /** Returns the upper bound of {@link #millis} for tasks under this policy. Deadlines must allow for this time. */

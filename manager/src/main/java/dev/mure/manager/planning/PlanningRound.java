@@ -1,7 +1,7 @@
 package dev.mure.manager.planning;
 
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
@@ -72,7 +72,8 @@ public final class PlanningRound {
                 }
                 if (!plan.mutations().isEmpty()) {
                     mutations.addAll(plan.mutations());
-                    ApplyResult applied = Applier.applyAhead(current, transaction(current, plan.mutations(), nowMillis));
+                    ApplyResult applied =
+                            Applier.applyAhead(current, transaction(current, plan.mutations(), nowMillis));
                     Changes newChanges = Changes.between(current, applied.delta(), applied.state());
                     current = applied.state();
                     addToEach(pending, newChanges);

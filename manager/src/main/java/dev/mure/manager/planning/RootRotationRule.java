@@ -65,7 +65,8 @@ public final class RootRotationRule {
             return awaited.isEmpty() || (nowMillis >= rotation.getAbsentUntilClockMillis()
                     && nowMillis - leaderSince(state) >= NEW_LEADER_GRACE_MILLIS
                     && awaited.stream().noneMatch(node -> isReachable(node, reachablePeers)));
-        }).flatMap(_ -> state.cluster()).map(cluster -> Mutation.newBuilder().setPutCluster(withRotationCompleted(cluster)).build());
+        }).flatMap(_ -> state.cluster())
+                .map(cluster -> Mutation.newBuilder().setPutCluster(withRotationCompleted(cluster)).build());
     }
 
     private static Optional<RootRotation> rotation(ClusterState state) {

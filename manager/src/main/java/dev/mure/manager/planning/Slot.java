@@ -114,7 +114,8 @@ public record Slot(SlotId id, List<Task> tasks) {
 
     /** True if, as far as the state shows, no task that is no longer desired is still stopping. */
     public boolean hasNoStoppingTasks(ClusterState state) {
-        return tasks.stream().filter(task -> !TaskStates.isDesired(task)).allMatch(task -> EffectiveTaskState.isReleased(state, task));
+        return tasks.stream().filter(task -> !TaskStates.isDesired(task))
+                .allMatch(task -> EffectiveTaskState.isReleased(state, task));
     }
 
     /** Returns the slot's tasks except the given one. */

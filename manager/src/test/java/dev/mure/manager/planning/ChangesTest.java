@@ -2,8 +2,8 @@ package dev.mure.manager.planning;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.TaskState;

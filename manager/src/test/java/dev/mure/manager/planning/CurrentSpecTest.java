@@ -81,7 +81,8 @@ class CurrentSpecTest {
     void aTagMovesOnlyToAnotherKnownImage(String digest) {
         Revision older = Revision.newBuilder().setTask(on("node.id==n1")).setImageDigest("a").build();
         assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC, digest)).isEqualTo(digest.equals("b"));
-        assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC.toBuilder().setForceUpdate(1).build(), digest)).isFalse();
+        assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC.toBuilder().setForceUpdate(1).build(), digest))
+                .isFalse();
     }
 
     @Test

@@ -96,7 +96,8 @@ final class ScenarioNodes {
         ClusterState state = leader.state();
         if (state.leavingTasks().stream().anyMatch(this::hasShutdownDelay) || state.leavingTasks().isEmpty()) {
             settlement.check(state, _ -> state.index(), leader.now())
-                    .ifPresent(settled -> news.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
+                    .ifPresent(
+                            settled -> news.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
         }
         for (Task task : leader.state().tasks()) {
             next(task).filter(seen -> reachable(task))
@@ -123,7 +124,8 @@ final class ScenarioNodes {
         } else if (TaskStates.isBefore(seen, TaskState.TASK_STATE_READY)) {
             return Optional.of(image.startsWith("bad") ? TaskState.TASK_STATE_REJECTED : TaskState.TASK_STATE_READY);
         } else if (seen == TaskState.TASK_STATE_READY && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && leader.state().task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal).orElse(true)) {
+                && leader.state().task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal)
+                        .orElse(true)) {
             return Optional.of(image.startsWith("crash")
                     ? TaskState.TASK_STATE_FAILED
                     : image.startsWith("hang") ? TaskState.TASK_STATE_STARTING : TaskState.TASK_STATE_RUNNING);

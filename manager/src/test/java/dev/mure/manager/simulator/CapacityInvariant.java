@@ -56,7 +56,8 @@ final class CapacityInvariant {
                 .isLessThanOrEqualTo(machine.getNanoCpus());
         assertThat(running.stream().mapToLong(CapacityInvariant::memory).sum()).as("memory used on " + name)
                 .isLessThanOrEqualTo(machine.getMemoryBytes());
-        assertThat(running.stream().flatMap(CapacityInvariant::ports)).as("ports used on " + name).doesNotHaveDuplicates();
+        assertThat(running.stream().flatMap(CapacityInvariant::ports)).as("ports used on " + name)
+                .doesNotHaveDuplicates();
     }
 
     /** Whether some node can take the task beyond doubt: also if it shares nothing with others of its slot. */

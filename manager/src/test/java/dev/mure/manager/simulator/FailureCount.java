@@ -3,10 +3,10 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FailureKind;
@@ -75,7 +75,8 @@ final class FailureCount {
         boolean blamedOnNode = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_INFRASTRUCTURE
                 && seen.blamedOnNodes.merge(slot.number(), 1, Integer::sum) <= INFRASTRUCTURE_LIMIT;
         boolean alone =
-                slot.otherTasks(task).stream().noneMatch(other -> EffectiveTaskState.holdsSlot(before, other) && current.isUpToDate(other));
+                slot.otherTasks(task).stream()
+                        .noneMatch(other -> EffectiveTaskState.holdsSlot(before, other) && current.isUpToDate(other));
         if (blamedOnNode) {
             return;
         }

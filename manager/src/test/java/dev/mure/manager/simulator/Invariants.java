@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -142,7 +142,8 @@ final class Invariants {
         Slot slot = slotOf(after, task);
         List<Task> inTheWay = slot.otherTasks(task)
                 .stream()
-                .filter(other -> !EffectiveTaskState.isReleased(after, other) || EffectiveTaskState.holdsSlot(after, other))
+                .filter(other -> !EffectiveTaskState.isReleased(after, other)
+                        || EffectiveTaskState.holdsSlot(after, other))
                 .filter(other -> other.getDesired().getState() != TaskState.TASK_STATE_READY)
                 .filter(other -> TaskStates.isDesired(other)
                         || !other.getId().equals(task.getDesired().getStartAfterStopOf())
@@ -178,7 +179,8 @@ final class Invariants {
 
     /** I13: nobody stops a task that is at work without a reason, and what is taken out of service has to fit the budget. */
     private void stoppedForAReason(ClusterState before, ClusterState after, Task old, Task task) {
-        if (!EffectiveTaskState.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build()) || TaskStates.isDesired(task)) {
+        if (!EffectiveTaskState.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build())
+                || TaskStates.isDesired(task)) {
             return;
         }
         Service service = after.service(task.getServiceId()).orElseThrow();
@@ -195,7 +197,8 @@ final class Invariants {
             return;
         }
         Slot slot = slotOf(after, task);
-        List<Task> rest = slot.desiredTasks().stream().filter(other -> EffectiveTaskState.holdsSlot(after, other)).toList();
+        List<Task> rest =
+                slot.desiredTasks().stream().filter(other -> EffectiveTaskState.holdsSlot(after, other)).toList();
         boolean served = rest.stream().anyMatch(TaskStates::isRunning);
         boolean superfluous = rest.stream().anyMatch(other -> EffectiveTaskState.mayBeRunning(after, other)
                 && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))

@@ -3,10 +3,10 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.storage.LocalVolumes;
@@ -52,7 +52,8 @@ final class Quiescence {
         for (Service service : state.services()) {
             if (service.getRemoved() && state.tasksOfService(service.getId())
                     .stream()
-                    .allMatch(task -> EffectiveTaskState.isLost(state, task) && LocalVolumes.hasPersistentData(state, task))) {
+                    .allMatch(task -> EffectiveTaskState.isLost(state, task)
+                            && LocalVolumes.hasPersistentData(state, task))) {
                 continue; // It may still run with its data, on the node that stays away.
             }
             if (service.getRemoved()) {
@@ -103,7 +104,8 @@ final class Quiescence {
                 && slot.lastDesired().filter(task -> EffectiveTaskState.hasSucceeded(state, task)).isPresent();
         List<Explanation> told = runs || done
                 ? List.of()
-                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS, ManagerObservations.HEALTHY)
+                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS,
+                        ManagerObservations.HEALTHY)
                         .of(slot.tasks().getLast());
         return runs || done || told.stream().anyMatch(one -> !one.getSummary().isEmpty() && !one.getStep().isEmpty());
     }
@@ -137,7 +139,8 @@ final class Quiescence {
     private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOld,
             List<String> problems) {
         // One that is lost with its data goes on when its node is back; another may wait with it.
-        List<Task> wanted = slot.desiredTasks().stream().filter(task -> !EffectiveTaskState.isLost(state, task)).toList();
+        List<Task> wanted =
+                slot.desiredTasks().stream().filter(task -> !EffectiveTaskState.isLost(state, task)).toList();
         if (wanted.isEmpty() && !slot.desiredTasks().isEmpty()) {
             return;
         }
@@ -175,7 +178,8 @@ final class Quiescence {
     }
 
     private static boolean waitsForRoom(ClusterState state, Task task) {
-        return TaskStates.isDesired(task) && EffectiveTaskState.isUnassigned(task) && !CapacityInvariant.hasPlace(state, task);
+        return TaskStates.isDesired(task) && EffectiveTaskState.isUnassigned(task)
+                && !CapacityInvariant.hasPlace(state, task);
     }
 
     private static boolean mayStayEnded(ClusterState state, Task task) {

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
@@ -187,7 +187,9 @@ final class RolloutRules {
         if (ended && state != was.getState()) {
             CurrentSpec current = new CurrentSpec(after, service);
             for (Slot slot : Slot.existingOf(after, service.getId())) {
-                Task stands = slot.desiredTasks().isEmpty() ? slot.lastDesired().orElseThrow() : slot.desiredTasks().getFirst();
+                Task stands = slot.desiredTasks().isEmpty()
+                        ? slot.lastDesired().orElseThrow()
+                        : slot.desiredTasks().getFirst();
                 assertThat(current.isUpToDate(stands) || !usable(after, stands))
                         .as("completed with " + TraceText.task(stands))
                         .isTrue();
@@ -281,7 +283,8 @@ final class RolloutRules {
     void mayRunBeside(ClusterState before, ClusterState after, Slot slot, Task task, Task other) {
         Service service = after.service(task.getServiceId()).orElseThrow();
         CurrentSpec current = new CurrentSpec(after, service);
-        boolean updated = current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
+        boolean updated =
+                current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
         if (!updated) {
             assertThat(Eviction.isDue(after, other) || Eviction.isDue(before, other))
                     .as("runs beside " + TraceText.task(other))
@@ -298,7 +301,8 @@ final class RolloutRules {
         long doubled = Slot.existingOf(after, service.getId())
                 .stream()
                 .filter(some -> usable(after, some.tasks().getLast()))
-                .filter(some -> some.tasks().stream().filter(told -> EffectiveTaskState.mayBeRunning(after, told)).count() > 1)
+                .filter(some -> some.tasks().stream().filter(told -> EffectiveTaskState.mayBeRunning(after, told))
+                        .count() > 1)
                 .filter(some -> some.desiredTasks().stream().anyMatch(told -> !current.isUpToDate(told)))
                 .count();
         int size = Slot.existingOf(after, service.getId()).size();
@@ -323,7 +327,8 @@ final class RolloutRules {
         } else {
             TaskSpec spec = after.currentRevision(service).map(Revision::getTask).orElseThrow();
             assertThat(after.node(task.getOnlyNodeId())
-                    .filter(node -> node.getAvailability() != Node.Availability.DRAIN && CapacityInvariant.meets(spec, node)))
+                    .filter(node -> node.getAvailability() != Node.Availability.DRAIN
+                            && CapacityInvariant.meets(spec, node)))
                     .as("reason to remove " + TraceText.task(task))
                     .isEmpty();
         }
@@ -344,7 +349,8 @@ final class RolloutRules {
     /** The delay doubles with each restart in a row, up to its cap, and the attempts are limited. */
     void backsOff(ClusterState after, Task task) {
         Optional<Task> failed = after.task(task.getPredecessorId());
-        if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty() || !TaskStates.isTerminal(failed.get())) {
+        if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty()
+                || !TaskStates.isTerminal(failed.get())) {
             return;
         }
         RestartPolicy policy = after.revision(task.getServiceId(), failed.get().getRevision())

@@ -269,7 +269,8 @@ final class SimulatedAgent {
         }
         seenIndex = state.index();
         List<Task> tasks =
-                state.tasksOnNode(nodeId).stream().filter(task -> !AgentCompatibility.isUnsupported(state, task)).toList();
+                state.tasksOnNode(nodeId).stream().filter(task -> !AgentCompatibility.isUnsupported(state, task))
+                        .toList();
         files.hear(state, tasks);
         tasks.forEach(task -> obey(state, task));
         // An ended container goes when its task was forgotten; one that lives needs an order.
@@ -347,7 +348,8 @@ final class SimulatedAgent {
                     () -> fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION));
             return;
         }
-        long time = world.faults().startTime() + (container.image == SimulatedImage.SLOW ? world.faults().slowStart() : 0);
+        long time =
+                world.faults().startTime() + (container.image == SimulatedImage.SLOW ? world.faults().slowStart() : 0);
         boolean crashesNow = container.image == SimulatedImage.CRASHES
                 || (container.image == SimulatedImage.FLAPS && random.nextInt(3) == 0);
         boolean crashesLater = container.image == SimulatedImage.CRASHES_LATER

@@ -3,8 +3,8 @@ package dev.mure.manager.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.CurrentSpec;
-import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Job;
 import dev.mure.v1.RestartPolicy;
@@ -36,7 +36,8 @@ final class SimulatedJobs {
             return;
         }
         service.setJob(Job.newBuilder().setMaxConcurrent(service.hasGlobal() ? 0 : 1 + random.nextInt(MOST_AT_ONCE)));
-        spec.getContainerBuilder().setImage((random.nextInt(4) == 0 ? SimulatedImage.FLAPS : SimulatedImage.COMPLETES).tagged(0));
+        spec.getContainerBuilder()
+                .setImage((random.nextInt(4) == 0 ? SimulatedImage.FLAPS : SimulatedImage.COMPLETES).tagged(0));
         if (random.nextBoolean()) {
             spec.getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
         }
@@ -83,7 +84,8 @@ final class SimulatedJobs {
         List<Slot> slots = Slot.existingOf(state, service.getId());
         CurrentSpec current = new CurrentSpec(state, service);
         boolean completes = state.currentRevision(service)
-                .filter(revision -> SimulatedImage.of(revision.getTask().getContainer().getImage()) == SimulatedImage.COMPLETES)
+                .filter(revision -> SimulatedImage
+                        .of(revision.getTask().getContainer().getImage()) == SimulatedImage.COMPLETES)
                 .isPresent();
         long open = slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).count();
         if (service.hasReplicated() && open == 0 && slots.size() != service.getReplicated().getReplicas()) {
@@ -117,7 +119,8 @@ final class SimulatedJobs {
     private static boolean isDone(ClusterState state, Service service, int slot) {
         return state.tasksOfSlot(service.getId(), slot)
                 .stream()
-                .anyMatch(task -> new CurrentSpec(state, service).isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));
+                .anyMatch(task -> new CurrentSpec(state, service).isInCurrentRun(task)
+                        && EffectiveTaskState.hasSucceeded(state, task));
     }
 
     private static boolean mayStayUndone(ClusterState state, Task task) {

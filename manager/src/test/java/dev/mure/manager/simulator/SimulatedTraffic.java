@@ -84,7 +84,8 @@ final class SimulatedTraffic {
                     .as("the released stop of " + task.getId() + " is held again").isFalse();
         }
         boolean awaited =
-                HeldStops.awaitingRoutes(after).stream().anyMatch(task -> task.getLeaving().getVersion() == after.index());
+                HeldStops.awaitingRoutes(after).stream()
+                        .anyMatch(task -> task.getLeaving().getVersion() == after.index());
         if (awaited || !routes(before).equals(routes(after))) {
             world.agents().forEach(agent -> tell(agent, after));
         }
@@ -102,7 +103,8 @@ final class SimulatedTraffic {
 
     /** What was in the routes and is told to stop is held from that moment on. */
     private static void leavesInTime(ClusterState before, Task now) {
-        boolean stopped = !TaskStates.isDesired(now) && before.task(now.getId()).filter(TaskStates::isDesired).isPresent();
+        boolean stopped =
+                !TaskStates.isDesired(now) && before.task(now.getId()).filter(TaskStates::isDesired).isPresent();
         if (stopped && targets(before).contains(now.getId())) {
             assertThat(now.hasLeaving()).as(now.getId() + " leaves the routes before it stops").isTrue();
         }

@@ -36,7 +36,8 @@ class SimulationTest {
             world.live();
         } catch (AssertionError | RuntimeException e) {
             fail("history failed; to trace it: mvn test -pl manager -am -Dtest=SimulationTest"
- + " -Dsurefire.failIfNoSpecifiedTests=false -Dmure.sim.seed=" + seed + "\n" + e.getMessage() + "\n" + world.story(),
+                    + " -Dsurefire.failIfNoSpecifiedTests=false -Dmure.sim.seed=" + seed + "\n" + e.getMessage() + "\n"
+                    + world.story(),
                     e);
         }
         if (traced) {

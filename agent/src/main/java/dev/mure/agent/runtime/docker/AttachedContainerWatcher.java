@@ -108,7 +108,8 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private void listOnEvents() {
         try {
             while (true) {
-                boolean _ = events.tryAcquire(refresh() ? RESYNC_INTERVAL.toMillis() : RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+                boolean _ = events.tryAcquire(refresh() ? RESYNC_INTERVAL.toMillis() : RETRY_DELAY.toMillis(),
+                        TimeUnit.MILLISECONDS);
                 events.drainPermits();
             }
         } catch (InterruptedException e) {

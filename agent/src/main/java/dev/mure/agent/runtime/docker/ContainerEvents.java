@@ -62,7 +62,8 @@ final class ContainerEvents implements AutoCloseable {
     }
 
     /** True if the engine's event history has a request to signal the container within the given past interval. */
-    boolean wasSignalled(String containerId, Instant from, Instant to) throws ContainerRuntimeException, InterruptedException {
+    boolean wasSignalled(String containerId, Instant from, Instant to)
+            throws ContainerRuntimeException, InterruptedException {
         String filters = "{\"type\":[\"container\"],\"event\":[\"kill\"],\"container\":[\"" + containerId + "\"]}";
         try {
             return engine.stream("past events", Method.GET, "/events?since=" + timestamp(from) + "&until="

@@ -55,7 +55,8 @@ record ContainerFiles(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
 
     private static TaskFileMounts.Entry entry(TaskFile file) {
         FileTarget target = file.target().orElseThrow();
-        return new TaskFileMounts.Entry(file.content(), parseId(target.getUid()), parseId(target.getGid()), target.getMode());
+        return new TaskFileMounts.Entry(file.content(), parseId(target.getUid()), parseId(target.getGid()),
+                target.getMode());
     }
 
     private static Optional<Integer> parseId(String number) {

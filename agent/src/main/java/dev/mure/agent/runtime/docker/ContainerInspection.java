@@ -5,9 +5,9 @@ import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.InternetProtocol;
 import com.github.dockerjava.api.model.Ports;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.docker.images.ImageJson;
 import dev.mure.node.registry.ImageName;
@@ -34,7 +34,8 @@ import java.util.stream.Stream;
  * @param address the container's address in a network of the engine's host, while it is running in one
  * @param awaitingListen true if a container without a health check is not listening on a port yet
  */
-record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth, List<PortConfig> ports, List<PortConfig> loopbackPorts,
+record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth, List<PortConfig> ports,
+        List<PortConfig> loopbackPorts,
         ImageName image, List<String> imageVolumes, Optional<Instant> finishedAt, Optional<String> address,
         boolean awaitingListen) {
 
@@ -49,7 +50,8 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
      */
     static ContainerInspection of(InspectContainerResponse response, boolean awaitingListen, boolean rootless) {
         ContainerState state = state(response.getState());
-        return new ContainerInspection(state, awaitingListen ? EngineHealthStatus.AWAITING_LISTEN : EngineHealthStatus.of(response),
+        return new ContainerInspection(state,
+                awaitingListen ? EngineHealthStatus.AWAITING_LISTEN : EngineHealthStatus.of(response),
                 state instanceof ContainerState.Running
                         ? ports(response, binding -> !rootless || !isAtLoopback(binding))
                         : List.of(),
@@ -57,8 +59,9 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
                         ? ports(response, binding -> rootless && isAtLoopback(binding))
                         : List.of(),
                 ImageName.parse(Objects.requireNonNullElse(response.getConfig().getImage(), "")),
-                ImageJson.volumes(Objects.requireNonNullElse(response.getConfig().getVolumes(), Map.<String, Object>of())
-                        .keySet()),
+                ImageJson
+                        .volumes(Objects.requireNonNullElse(response.getConfig().getVolumes(), Map.<String, Object>of())
+                                .keySet()),
                 state instanceof ContainerState.Exited
                         ? Optional.ofNullable(response.getState().getFinishedAt()).map(Instant::parse)
                         : Optional.empty(),
@@ -67,7 +70,8 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
 
     /** Returns a copy whose container is lost because the engine restarted. */
     ContainerInspection asLostWithEngine() {
-        return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"), engineHealth, ports,
+        return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"),
+                engineHealth, ports,
                 loopbackPorts, image, imageVolumes, finishedAt, address, false);
     }
 
@@ -80,7 +84,9 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
      * engine.
      */
     ContainerHealth health() {
-        return isRunning() && !engineHealth.isConclusive(Instant.MAX) ? new ContainerHealth.Starting() : engineHealth.reported();
+        return isRunning() && !engineHealth.isConclusive(Instant.MAX)
+                ? new ContainerHealth.Starting()
+                : engineHealth.reported();
     }
 
     boolean isRunning() {

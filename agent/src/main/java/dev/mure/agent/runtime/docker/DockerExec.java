@@ -1,9 +1,9 @@
 package dev.mure.agent.runtime.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCommand;
+import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;

@@ -6,8 +6,8 @@ import com.github.dockerjava.api.model.Info;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.TaskFileMounts;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.SpecSupport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,9 +60,11 @@ public final class DockerFiles implements AutoCloseable {
         if (files.isEmpty()) {
             return;
         }
-        TaskFileMounts tmpfs = directories.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                files.getFirst() + ": this node can't give it to containers: its agent must be root on the engine's"
-                        + " machine"));
+        TaskFileMounts tmpfs = directories
+                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                        files.getFirst()
+                                + ": this node can't give it to containers: its agent must be root on the engine's"
+                                + " machine"));
         try {
             tmpfs.write(taskId, remappedRoot.remapOwners(ContainerFiles.of(files).entries()));
         } catch (IOException | UncheckedIOException e) {
@@ -90,11 +92,13 @@ public final class DockerFiles implements AutoCloseable {
         if (image.isEmpty()) {
             return create -> files.addMounts(create, directory);
         }
-        SecretEnvLauncher envLauncher = launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                "secrets can't be variables on this node: there is no launcher for its processor"));
+        SecretEnvLauncher envLauncher =
+                launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                        "secrets can't be variables on this node: there is no launcher for its processor"));
         List<String> command = SecretEnvLauncher.command(request.spec(), image.get());
         Path launcherPath = envLauncher.install();
-        return create -> SecretEnvLauncher.wrap(files.addMounts(create, directory), launcherPath, command, files.variables());
+        return create -> SecretEnvLauncher.wrap(files.addMounts(create, directory), launcherPath, command,
+                files.variables());
     }
 
     void delete(String taskId) throws ContainerRuntimeException {

@@ -1,9 +1,9 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogTail;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -80,7 +80,8 @@ final class DockerLogReader {
      * Returns the position before the last lines. The engine's {@code tail} option is not enough, because it counts
      * each chunk of a long line.
      */
-    private Optional<LogPosition> findTailStart(int lines) throws ContainerRuntimeException, IOException, InterruptedException {
+    private Optional<LogPosition> findTailStart(int lines)
+            throws ContainerRuntimeException, IOException, InterruptedException {
         for (long window = Math.max(INITIAL_WINDOW, Integer.toUnsignedLong(lines) + 1);; window *= WINDOW_GROWTH) {
             LogTail tail = new LogTail(lines);
             long consumed = readExisting(window, chunk -> {
@@ -121,7 +122,8 @@ final class DockerLogReader {
     }
 
     /** Follows the log until the container exits, or until the window has been read without finding the position. */
-    private long follow(long window, LogCursor cursor) throws ContainerRuntimeException, IOException, InterruptedException {
+    private long follow(long window, LogCursor cursor)
+            throws ContainerRuntimeException, IOException, InterruptedException {
         long readable = corrupt ? Math.min(window, countAfterCorruption()) : window;
         return stream(readable, "&follow=1", cursor::next, consumed -> consumed < readable || cursor.hasReachedStart());
     }
@@ -132,7 +134,8 @@ final class DockerLogReader {
      *
      * @return the number of chunks
      */
-    private long readExisting(long window, LineAssembler lines) throws ContainerRuntimeException, IOException, InterruptedException {
+    private long readExisting(long window, LineAssembler lines)
+            throws ContainerRuntimeException, IOException, InterruptedException {
         NewestChunk newest = new NewestChunk();
         long _ = stream(1, "", newest::remember, _ -> true);
         long consumed = stream(window, "", chunk -> {
@@ -212,7 +215,8 @@ final class DockerLogReader {
         try {
             StreamResult consumed = engine.stream("logs " + containerId, Method.GET, path, response -> {
                 try {
-                    return new StreamResult(forward(new LogChunkReader(response.getBody()), lines, condition), Optional.empty());
+                    return new StreamResult(forward(new LogChunkReader(response.getBody()), lines, condition),
+                            Optional.empty());
                 } catch (SinkClosedException e) {
                     return new StreamResult(0, Optional.of(e.cause));
                 }
@@ -226,7 +230,8 @@ final class DockerLogReader {
         }
     }
 
-    private long forward(LogChunkReader chunks, LineAssembler lines, ContinueCondition condition) throws IOException, SinkClosedException {
+    private long forward(LogChunkReader chunks, LineAssembler lines, ContinueCondition condition)
+            throws IOException, SinkClosedException {
         LogLines.Builder part = LogLines.newBuilder();
         int bytes = 0;
         long consumed = 0;

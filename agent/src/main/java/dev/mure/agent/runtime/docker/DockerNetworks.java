@@ -90,7 +90,8 @@ public final class DockerNetworks implements AutoCloseable {
         try {
             return engine.call("list networks", QUERY_TIMEOUT, docker -> {
                 boolean blocksByDefault = blocksRemoteTraffic(version(docker));
-                return docker.listNetworksCmd().exec().stream().map(network -> toNetworkInfo(network, blocksByDefault)).toList();
+                return docker.listNetworksCmd().exec().stream().map(network -> toNetworkInfo(network, blocksByDefault))
+                        .toList();
             });
         } catch (EngineApiException e) {
             throw failure("networks can't be listed", e);
@@ -105,7 +106,8 @@ public final class DockerNetworks implements AutoCloseable {
                 Objects.requireNonNullElse(network.getLabels(), Map.of()),
                 range.map(Network.Ipam.Config::getSubnet).orElse(""),
                 range.map(Network.Ipam.Config::getGateway).orElse(""),
-                !blocksByDefault || Objects.requireNonNullElse(network.getOptions(), Map.of()).containsKey(GATEWAY_MODE_OPTION));
+                !blocksByDefault
+                        || Objects.requireNonNullElse(network.getOptions(), Map.of()).containsKey(GATEWAY_MODE_OPTION));
     }
 
     /** Not cached, because an engine may be upgraded and restarted without any call failing. */
@@ -164,7 +166,8 @@ public final class DockerNetworks implements AutoCloseable {
     }
 
     private static ContainerRuntimeException failure(String message, EngineApiException e) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, message + ": " + e.reason(), e);
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, message + ": " + e.reason(),
+                e);
     }
 
     @Override

@@ -8,21 +8,21 @@ import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.agent.files.TaskFile;
-import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.NeighbourContainer;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
-import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.RuntimeDescription;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.docker.engine.ContainerStats;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -169,7 +169,9 @@ public final class DockerRuntime implements ContainerRuntime {
                         address);
             }
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
-                    files.restrict(EngineCapabilities.of(info, engine.call("version", QUERY_TIMEOUT, _ -> engine.version())), info),
+                    files.restrict(
+                            EngineCapabilities.of(info, engine.call("version", QUERY_TIMEOUT, _ -> engine.version())),
+                            info),
                     dataDirectories(info), EngineCapabilities.isRootless(info), EngineCapabilities.resources(info),
                     EngineCapabilities.swarmNodeId(info), EngineCapabilities.labels(info));
         } catch (EngineApiException e) {
@@ -210,14 +212,16 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public List<ExistingContainer> listContainers(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
+    public List<ExistingContainer> listContainers(NodeScope scope)
+            throws ContainerRuntimeException, InterruptedException {
         List<ExistingContainer> existing = list(ContainerLabels.forNode(scope));
         files.sweep(existing);
         return existing;
     }
 
     @Override
-    public List<NeighbourContainer> listNeighbours(NodeScope local) throws ContainerRuntimeException, InterruptedException {
+    public List<NeighbourContainer> listNeighbours(NodeScope local)
+            throws ContainerRuntimeException, InterruptedException {
         return containers.listNeighbours(local);
     }
 
@@ -233,7 +237,8 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     @Override
-    public Optional<ExistingContainer> find(NodeScope scope, String taskId) throws ContainerRuntimeException, InterruptedException {
+    public Optional<ExistingContainer> find(NodeScope scope, String taskId)
+            throws ContainerRuntimeException, InterruptedException {
         return list(ContainerLabels.forTask(scope, taskId)).stream().findFirst();
     }
 
@@ -439,7 +444,8 @@ public final class DockerRuntime implements ContainerRuntime {
         files.close();
     }
 
-    private List<ExistingContainer> list(Map<String, String> labels) throws ContainerRuntimeException, InterruptedException {
+    private List<ExistingContainer> list(Map<String, String> labels)
+            throws ContainerRuntimeException, InterruptedException {
         try {
             List<Container> found = engine.call("list containers", QUERY_TIMEOUT,
                     docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(labels).exec());
@@ -456,19 +462,24 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     /** Inspects a container; empty if it is gone. */
-    private Optional<ContainerInspection> inspect(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+    private Optional<ContainerInspection> inspect(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
         Optional<ContainerInspection> found = inspectRaw(container);
-        return found.isPresent() && exitedWithEngine(found.get()) ? found.map(ContainerInspection::asLostWithEngine) : found;
+        return found.isPresent() && exitedWithEngine(found.get())
+                ? found.map(ContainerInspection::asLostWithEngine)
+                : found;
     }
 
     /** Inspects a container without checking whether it exited with the engine. */
-    private Optional<ContainerInspection> inspectRaw(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
+    private Optional<ContainerInspection> inspectRaw(ContainerRef container)
+            throws ContainerRuntimeException, InterruptedException {
         try {
             InspectContainerResponse found = engine.call("inspect " + container.id(), QUERY_TIMEOUT,
                     docker -> docker.inspectContainerCmd(container.id()).exec());
             boolean localEngine = address.startsWith("unix:");
-            return Optional.of(ContainerInspection.of(found, localEngine && readinessProbe.isAwaitingListen(found, Instant.now()),
-                    localEngine && containers.isEngineRootless()));
+            return Optional.of(
+                    ContainerInspection.of(found, localEngine && readinessProbe.isAwaitingListen(found, Instant.now()),
+                            localEngine && containers.isEngineRootless()));
         } catch (EngineApiException e) {
             if (e.status() == NOT_FOUND) {
                 return Optional.empty();
@@ -484,6 +495,7 @@ public final class DockerRuntime implements ContainerRuntime {
     }
 
     private static ContainerRuntimeException noSuchContainer(ContainerRef container) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER, "No such container: " + container.id());
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
+                "No such container: " + container.id());
     }
 }

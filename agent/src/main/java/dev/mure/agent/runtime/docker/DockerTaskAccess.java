@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.ExecCreateCmd;
 import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;

@@ -95,7 +95,8 @@ final class EngineContainers {
         new EngineVolumes(engine).requireMatchingDrivers(request);
         ImageName requested = ImageName.parse(request.spec().getImage());
         ImageName image =
-                resolveImage(request.imageDigest().map(requested::pinnedTo).orElse(requested), request.login(), onRegistryProblem);
+                resolveImage(request.imageDigest().map(requested::pinnedTo).orElse(requested), request.login(),
+                        onRegistryProblem);
         Optional<String> id = createUnlessImageIsMissing(image, scope, request);
         // An image prune may remove the image between the pull and the create.
         for (int attempts = 0; id.isEmpty() && attempts < MAX_PULLS; attempts++) {
@@ -104,7 +105,8 @@ final class EngineContainers {
             id = createUnlessImageIsMissing(image, scope, request);
         }
         ContainerRef created = new ContainerRef(request.taskId(), id.orElseThrow(() -> noSuchImage(image)));
-        return new ExistingContainer(created, new ContainerState.Created(), new ContainerHealth.None(), image.digest(), List.of());
+        return new ExistingContainer(created, new ContainerState.Created(), new ContainerHealth.None(), image.digest(),
+                List.of());
     }
 
     /** True if the engine is rootless, in which case its containers' addresses are meaningless on this host. */
@@ -112,13 +114,15 @@ final class EngineContainers {
         int outages = engine.unreachableCount();
         if (rootlessCache.outages != outages) {
             rootlessCache = new RootlessCache(outages,
-                    EngineCapabilities.isRootless(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec())));
+                    EngineCapabilities
+                            .isRootless(engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec())));
         }
         return rootlessCache.isRootless;
     }
 
     /** Starts a container; a no-op if it is already running. */
-    void start(ContainerRef container, NetworkAttachments attachments) throws ContainerRuntimeException, InterruptedException {
+    void start(ContainerRef container, NetworkAttachments attachments)
+            throws ContainerRuntimeException, InterruptedException {
         permits.acquire();
         try {
             ContainerNetworks.connectAdditional(engine, container, attachments);
@@ -234,16 +238,20 @@ final class EngineContainers {
                 : Optional.empty();
         UnaryOperator<CreateContainerCmd> customizer = files.createCustomizer(request, config);
         boolean rootlessEngine = isEngineRootless();
-        return engine.call("create " + request.name(), OPERATION_TIMEOUT, docker -> customizer.apply(ContainerCreateRequest
-                .populate(docker.createContainerCmd(image.reference()), scope, request, logConfig, rootlessEngine)).exec()
-                .getId());
+        return engine.call("create " + request.name(), OPERATION_TIMEOUT,
+                docker -> customizer.apply(ContainerCreateRequest
+                        .populate(docker.createContainerCmd(image.reference()), scope, request, logConfig,
+                                rootlessEngine))
+                        .exec()
+                        .getId());
     }
 
     /**
      * Rejects mount options that the engine does not support. The managers check this too, but the engine may have been
      * downgraded since it was last described.
      */
-    private void requireSupportedMounts(ContainerRequest request) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+    private void requireSupportedMounts(ContainerRequest request)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         if (request.spec().getMountsCount() > 0) {
             Optional<ApiVersion> version = engine.call("version", QUERY_TIMEOUT, _ -> engine.version());
             Optional<String> unsupported = EngineMounts.firstUnsupported(version, request.spec());
@@ -283,7 +291,8 @@ final class EngineContainers {
     }
 
     private static ContainerRuntimeException noSuchImage(ImageName image) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: " + image.reference());
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE,
+                "No such image: " + image.reference());
     }
 
     /**
@@ -308,7 +317,8 @@ final class EngineContainers {
          */
         static LogRotation of(int outages, LogConfig engineDefault) {
             boolean unbounded = engineDefault.getType() != null && JSON_FILE.equals(engineDefault.getType().getType())
-                    && !Objects.requireNonNullElse(engineDefault.getConfig(), Map.<String, String>of()).containsKey(MAX_SIZE);
+                    && !Objects.requireNonNullElse(engineDefault.getConfig(), Map.<String, String>of())
+                            .containsKey(MAX_SIZE);
             return new LogRotation(outages, unbounded ? Optional.of(BOUNDED) : Optional.empty());
         }
     }

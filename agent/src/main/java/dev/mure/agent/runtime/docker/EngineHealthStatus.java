@@ -29,7 +29,8 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
     private static final String NOT_RUN_MESSAGE = "cannot exec in a stopped";
 
     /** The status of a container without a health check that is not listening on a port yet. */
-    static final EngineHealthStatus AWAITING_LISTEN = new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty());
+    static final EngineHealthStatus AWAITING_LISTEN =
+            new EngineHealthStatus(new ContainerHealth.Starting(), Optional.empty());
 
     /**
      * Interprets an inspect response. The engine also reports {@code unhealthy} when it has stopped checking a paused
@@ -41,7 +42,8 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
             case "starting" -> conclusive(new ContainerHealth.Starting());
             case "healthy" -> conclusive(new ContainerHealth.Healthy());
             case "unhealthy" -> Objects.requireNonNullElse(health.getFailingStreak(), 0) >= retries(response)
-                    ? new EngineHealthStatus(new ContainerHealth.Unhealthy(lastOutput(health)), incompleteCheckStart(health))
+                    ? new EngineHealthStatus(new ContainerHealth.Unhealthy(lastOutput(health)),
+                            incompleteCheckStart(health))
                     : conclusive(new ContainerHealth.Starting());
             default -> conclusive(new ContainerHealth.None());
         };
@@ -83,7 +85,8 @@ record EngineHealthStatus(ContainerHealth reported, Optional<Instant> incomplete
      */
     private static String lastOutput(HealthState health) {
         return log(health).reversed().stream()
-                .filter(check -> !(wasAborted(check) && (output(check).isBlank() || output(check).contains(NOT_RUN_MESSAGE))))
+                .filter(check -> !(wasAborted(check)
+                        && (output(check).isBlank() || output(check).contains(NOT_RUN_MESSAGE))))
                 .map(EngineHealthStatus::output)
                 .findFirst()
                 .orElse("");

@@ -28,7 +28,8 @@ public final class EngineSocket {
     static boolean isMure(Version version) {
         return (version.getPlatform() != null && MURE_COMPONENT.equals(version.getPlatform().getName()))
                 || (version.getComponents() != null
-                        && version.getComponents().stream().anyMatch(component -> MURE_COMPONENT.equals(component.getName())));
+                        && version.getComponents().stream()
+                                .anyMatch(component -> MURE_COMPONENT.equals(component.getName())));
     }
 
     /**

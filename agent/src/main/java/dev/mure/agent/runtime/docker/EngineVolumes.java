@@ -48,8 +48,9 @@ record EngineVolumes(EngineConnection engine) {
             if (existing.isPresent()) {
                 Optional<String> difference = difference(desired, existing.get());
                 if (difference.isPresent() && !wasUsedBy(request, mount.getSource())) {
-                    throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "volume " + mount.getSource()
-                            + " is there with " + difference.get() + ": give the new one another name");
+                    throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                            "volume " + mount.getSource()
+                                    + " is there with " + difference.get() + ": give the new one another name");
                 }
             }
         }
@@ -66,7 +67,8 @@ record EngineVolumes(EngineConnection engine) {
         desired.getOptionsList().forEach(option -> desiredOptions.put(option.getKey(), option.getValue()));
         return desiredOptions.isEmpty() || desiredOptions.equals(options)
                 ? Optional.empty()
-                : Optional.of(formatExtraOptions(options, desiredOptions) + ", not " + formatExtraOptions(desiredOptions, options));
+                : Optional.of(formatExtraOptions(options, desiredOptions) + ", not "
+                        + formatExtraOptions(desiredOptions, options));
     }
 
     private static String withoutLatestTag(String driver) {
@@ -92,7 +94,8 @@ record EngineVolumes(EngineConnection engine) {
         }
     }
 
-    private boolean wasUsedBy(ContainerRequest request, String volume) throws ContainerRuntimeException, InterruptedException {
+    private boolean wasUsedBy(ContainerRequest request, String volume)
+            throws ContainerRuntimeException, InterruptedException {
         try {
             return engine.call("list containers with " + volume, REQUEST_TIMEOUT, docker -> docker.listContainersCmd()
                     .withShowAll(true)

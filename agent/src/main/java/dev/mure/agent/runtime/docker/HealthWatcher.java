@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.docker;
 
-import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -43,7 +43,8 @@ final class HealthWatcher {
     }
 
     /** Waits until the health differs from {@code lastSeen}; empty if the container is not running. */
-    Optional<ContainerHealth> await(ContainerRef container, ContainerHealth lastSeen) throws ContainerRuntimeException, InterruptedException {
+    Optional<ContainerHealth> await(ContainerRef container, ContainerHealth lastSeen)
+            throws ContainerRuntimeException, InterruptedException {
         Instant responsiveAt = Instant.MAX;
         try (ContainerEvents.Subscription subscription = events.subscribe(container.id())) {
             while (true) {
@@ -84,7 +85,8 @@ final class HealthWatcher {
         }
         try {
             return engine
-                    .call("info", REQUEST_TIMEOUT, docker -> Optional.ofNullable(docker.infoCmd().exec().getSystemTime()))
+                    .call("info", REQUEST_TIMEOUT,
+                            docker -> Optional.ofNullable(docker.infoCmd().exec().getSystemTime()))
                     .map(Instant::parse)
                     .orElseGet(Instant::now);
         } catch (EngineApiException e) {

@@ -104,7 +104,8 @@ final class LogChunkReader {
             return LogLine.newBuilder()
                     .setAt(LogCursor.timestamp(
                             Instant.parse(new String(chunk, 0, timeEnd, StandardCharsets.US_ASCII))))
-                    .addAllDetails(parseDetails(new String(chunk, timeEnd + 1, details - timeEnd - 1, StandardCharsets.UTF_8)))
+                    .addAllDetails(
+                            parseDetails(new String(chunk, timeEnd + 1, details - timeEnd - 1, StandardCharsets.UTF_8)))
                     .setErrorOutput(stderr)
                     .setText(ByteString.copyFrom(chunk, details + 1, length - details - 1))
                     .build();

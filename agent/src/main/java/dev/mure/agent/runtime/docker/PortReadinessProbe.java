@@ -32,7 +32,8 @@ record PortReadinessProbe(Path proc, ImagePorts images) {
 
     /** Looks up the ports that an image exposes. */
     interface ImagePorts {
-        ExposedPort @Nullable [] exposedPorts(String imageId) throws EngineApiException, ContainerRuntimeException, InterruptedException;
+        ExposedPort @Nullable [] exposedPorts(String imageId)
+                throws EngineApiException, ContainerRuntimeException, InterruptedException;
     }
 
     static PortReadinessProbe of(EngineConnection engine) {
@@ -51,7 +52,8 @@ record PortReadinessProbe(Path proc, ImagePorts images) {
     private static final Pattern LISTENING_SOCKET =
             Pattern.compile("(?m)^ *\\d+: (?!.{6}7F:)(?!0{24}01000000:)[0-9A-F]+:[0-9A-F]{4} [0-9A-F:]+ 0A ");
 
-    boolean isAwaitingListen(InspectContainerResponse response, Instant now) throws ContainerRuntimeException, InterruptedException {
+    boolean isAwaitingListen(InspectContainerResponse response, Instant now)
+            throws ContainerRuntimeException, InterruptedException {
         InspectContainerResponse.ContainerState state = response.getState();
         return "running".equals(state.getStatus()) && state.getHealth() == null
                 && Instant.parse(Objects.requireNonNull(state.getStartedAt())).plus(TIMEOUT).isAfter(now)
@@ -61,7 +63,8 @@ record PortReadinessProbe(Path proc, ImagePorts images) {
                 && imageExposesPort(response);
     }
 
-    private boolean imageExposesPort(InspectContainerResponse response) throws ContainerRuntimeException, InterruptedException {
+    private boolean imageExposesPort(InspectContainerResponse response)
+            throws ContainerRuntimeException, InterruptedException {
         boolean publishes = Optional.ofNullable(response.getHostConfig()).map(HostConfig::getPortBindings)
                 .filter(ports -> !ports.getBindings().isEmpty()).isPresent();
         try {

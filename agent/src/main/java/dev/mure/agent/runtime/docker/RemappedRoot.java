@@ -36,7 +36,8 @@ record RemappedRoot(int uid, int gid) {
         // Such an engine names its data directory after the remapped uid and gid.
         Matcher directory = DATA_DIRECTORY.matcher(Objects.requireNonNullElse(info.getDockerRootDir(), ""));
         return directory.matches()
-                ? Optional.of(new RemappedRoot(Integer.parseInt(directory.group(1)), Integer.parseInt(directory.group(2))))
+                ? Optional.of(
+                        new RemappedRoot(Integer.parseInt(directory.group(1)), Integer.parseInt(directory.group(2))))
                 : Optional.empty();
     }
 

@@ -57,7 +57,8 @@ record SecretEnvLauncher(BundledExecutable executable) {
         if (useImageEntrypoint) {
             command.addAll(listOrEmpty(image.getEntrypoint()));
         }
-        command.addAll(useImageEntrypoint && spec.getArgsCount() == 0 ? listOrEmpty(image.getCmd()) : spec.getArgsList());
+        command.addAll(
+                useImageEntrypoint && spec.getArgsCount() == 0 ? listOrEmpty(image.getCmd()) : spec.getArgsList());
         if (command.isEmpty()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "No command specified");
         }

@@ -48,7 +48,8 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
         return test.isEmpty();
     }
 
-    private static List<String> parseTest(List<String> test, ContainerRuntimeException.Kind failureKind) throws ContainerRuntimeException {
+    private static List<String> parseTest(List<String> test, ContainerRuntimeException.Kind failureKind)
+            throws ContainerRuntimeException {
         String kind = test.isEmpty() ? "NONE" : test.getFirst();
         List<String> arguments = test.isEmpty() ? List.of() : test.subList(1, test.size());
         if (kind.equals("NONE")) {

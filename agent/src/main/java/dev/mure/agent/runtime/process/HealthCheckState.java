@@ -27,7 +27,8 @@ record HealthCheckState(ContainerHealth health, int failures) {
             return this;
         }
         int newFailures = failures + 1;
-        return new HealthCheckState(newFailures >= check.retries() ? new ContainerHealth.Unhealthy(result.output()) : health, newFailures);
+        return new HealthCheckState(
+                newFailures >= check.retries() ? new ContainerHealth.Unhealthy(result.output()) : health, newFailures);
     }
 
     /** Returns the time from the end of a check, or from the start of the task, to the next check. */

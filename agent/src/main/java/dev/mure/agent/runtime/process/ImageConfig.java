@@ -60,7 +60,8 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
     }
 
     private static ContainerRuntimeException invalidImage(String reference, Path file, String problem) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "image " + reference + ": " + file + " " + problem);
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE,
+                "image " + reference + ": " + file + " " + problem);
     }
 
     private static List<String> orEmpty(@Nullable List<String> list) {

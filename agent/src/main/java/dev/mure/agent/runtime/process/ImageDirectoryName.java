@@ -25,7 +25,8 @@ record ImageDirectoryName(String name, String tag) {
         Matcher matcher = REFERENCE.matcher(text);
         if (text.length() > MAX_LENGTH || !matcher.matches()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE,
-                    "No such image: " + text + " (the process runtime takes NAME[:TAG], the name of an image directory)");
+                    "No such image: " + text
+                            + " (the process runtime takes NAME[:TAG], the name of an image directory)");
         }
         String tag = matcher.group("tag");
         return new ImageDirectoryName(matcher.group("name"), tag == null ? "latest" : tag);

@@ -32,7 +32,8 @@ final class OrphanedProcesses {
         }
 
         boolean isOrphaned() {
-            return variables.containsKey(ProcFiles.TASK_ID_VARIABLE) && variables.containsKey(ProcessPlan.NODE_ID_VARIABLE)
+            return variables.containsKey(ProcFiles.TASK_ID_VARIABLE)
+                    && variables.containsKey(ProcessPlan.NODE_ID_VARIABLE)
                     && variables.containsKey(ProcessPlan.TASK_DIRECTORY_VARIABLE)
                     && !Files.exists(Path.of(variables.get(ProcessPlan.TASK_DIRECTORY_VARIABLE)));
         }
@@ -72,7 +73,8 @@ final class OrphanedProcesses {
         List<ProcessInfo> found = new ArrayList<>();
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
             for (Path process : entries) {
-                ProcessInfo info = new ProcessInfo(Long.parseLong(process.getFileName().toString()), variables(process));
+                ProcessInfo info =
+                        new ProcessInfo(Long.parseLong(process.getFileName().toString()), variables(process));
                 if (filter.test(info)) {
                     found.add(info);
                 }

@@ -35,7 +35,8 @@ record OutputLog(Path file) {
             while (bytes.hasRemaining() && channel.read(bytes) >= 0) {
                 // Read until the buffer is full.
             }
-            List<String> allLines = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8).lines().toList();
+            List<String> allLines =
+                    new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8).lines().toList();
             return allLines.subList(Math.max(0, allLines.size() - lines), allLines.size());
         }
     }

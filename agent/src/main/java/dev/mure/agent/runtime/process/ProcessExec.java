@@ -1,9 +1,9 @@
 package dev.mure.agent.runtime.process;
 
 import com.google.protobuf.ByteString;
-import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCommand;
+import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -49,23 +49,28 @@ final class ProcessExec implements RunningCommand {
     private ProcessExec(Process process, boolean terminal, TaskExit taskExit) {
         this.process = process;
         this.terminal = terminal;
-        Thread stderrThread = Thread.ofVirtual().name("exec-errors").start(() -> forwardOutput(process.getErrorStream(), true));
+        Thread stderrThread =
+                Thread.ofVirtual().name("exec-errors").start(() -> forwardOutput(process.getErrorStream(), true));
         Thread stdoutThread = Thread.ofVirtual().name("exec-output").start(() -> {
             forwardOutput(process.getInputStream(), false);
             reportExit(stderrThread);
         });
-        threads = List.of(stdoutThread, stderrThread, Thread.ofVirtual().name("exec-task").start(() -> killOnTaskExit(taskExit)));
+        threads = List.of(stdoutThread, stderrThread,
+                Thread.ofVirtual().name("exec-task").start(() -> killOnTaskExit(taskExit)));
     }
 
     /** Starts the command. If it cannot be started, the returned command exits immediately and outputs the reason. */
-    static RunningCommand start(TaskDirectory directory, List<String> detachPrefix, TaskCommand command, TaskExit taskExit)
+    static RunningCommand start(TaskDirectory directory, List<String> detachPrefix, TaskCommand command,
+            TaskExit taskExit)
             throws ContainerRuntimeException {
         try {
             ProcessPlan plan = directory.plan().orElseThrow(() -> notRunning(directory));
-            long pid = directory.command().filter(ProcessIdentity::isAlive).orElseThrow(() -> notRunning(directory)).pid();
+            long pid =
+                    directory.command().filter(ProcessIdentity::isAlive).orElseThrow(() -> notRunning(directory)).pid();
             return start(plan, environment(pid, command), detachPrefix, command, taskExit);
         } catch (IOException e) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "exec failed: " + e.getMessage(), e);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                    "exec failed: " + e.getMessage(), e);
         }
     }
 
@@ -133,7 +138,8 @@ final class ProcessExec implements RunningCommand {
             line.append("stty rows ").append(size.getRows()).append(" cols ").append(size.getColumns()).append("; ");
         }
         line.append("exec");
-        command.getCommandList().forEach(argument -> line.append(" '").append(argument.replace("'", "'\\''")).append('\''));
+        command.getCommandList()
+                .forEach(argument -> line.append(" '").append(argument.replace("'", "'\\''")).append('\''));
         return List.of(SCRIPT, "-qefc", line.toString(), "/dev/null");
     }
 

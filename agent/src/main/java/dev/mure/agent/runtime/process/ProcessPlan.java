@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.IngressPort;
 import java.nio.file.Files;
@@ -99,7 +99,8 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         }
         Map<String, String> merged = new LinkedHashMap<>(environment);
         merged.putAll(variables);
-        return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, merged, directory,
+        return new ProcessPlan(clusterId, nodeId, taskId, serviceName, revision, slot, image, command, merged,
+                directory,
                 stopSignal, health, ports, endpoints, limits);
     }
 
@@ -233,7 +234,8 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         }
         var matcher = SIGNAL.matcher(configured.toUpperCase(Locale.ROOT));
         if (!matcher.matches()) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION, "Invalid signal: " + configured);
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
+                    "Invalid signal: " + configured);
         }
         return matcher.group(1);
     }

@@ -2,21 +2,21 @@ package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.TaskFileMounts;
-import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NeighbourContainer;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.OpenConnections;
-import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.RuntimeDescription;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.SpecSupport;
 import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.agent.runtime.UsageSample;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.PortConfig;
@@ -96,7 +96,8 @@ public final class ProcessRuntime implements ContainerRuntime {
      *
      * @param fileMounts if empty, tasks with secrets or configs are rejected
      */
-    public ProcessRuntime(Path imagesDirectory, Path tasksDirectory, String version, Optional<TaskFileMounts> fileMounts) throws IOException {
+    public ProcessRuntime(Path imagesDirectory, Path tasksDirectory, String version,
+            Optional<TaskFileMounts> fileMounts) throws IOException {
         this.fileMounts = fileMounts;
         this.imagesDirectory = imagesDirectory.toAbsolutePath();
         this.tasksDirectory = tasksDirectory.toAbsolutePath();
@@ -110,7 +111,8 @@ public final class ProcessRuntime implements ContainerRuntime {
 
     @Override
     public RuntimeDescription describe() {
-        SpecSupport support = SpecSupport.honouring(SUPPORTED_FIELDS).without(limits.unsupportedFields()).without(NO_NETWORK);
+        SpecSupport support =
+                SpecSupport.honouring(SUPPORTED_FIELDS).without(limits.unsupportedFields()).without(NO_NETWORK);
         return new RuntimeDescription("process", version,
                 fileMounts.isPresent() ? support : support.without("container.secrets", "container.configs"), true);
     }
@@ -172,7 +174,8 @@ public final class ProcessRuntime implements ContainerRuntime {
                                 List.of()))
                         .ifPresent(found::add);
             }
-            OrphanedProcesses.find().stream().filter(orphan -> !orphan.nodeId().equals(own.nodeId())).forEach(found::add);
+            OrphanedProcesses.find().stream().filter(orphan -> !orphan.nodeId().equals(own.nodeId()))
+                    .forEach(found::add);
         } catch (IOException | UncheckedIOException e) {
             throw infrastructureError(tasksDirectory, e);
         }
@@ -283,7 +286,8 @@ public final class ProcessRuntime implements ContainerRuntime {
             }
             return toExistingContainer(directory, plan);
         } catch (IOException | UncheckedIOException e) {
-            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "starting container failed: " + e.getMessage(),
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                    "starting container failed: " + e.getMessage(),
                     e);
         }
     }
@@ -440,7 +444,8 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     /** Blocks until the task's process has exited or the timeout has expired. */
-    private void awaitEnd(String taskId, TaskDirectory directory, Duration timeout) throws IOException, InterruptedException {
+    private void awaitEnd(String taskId, TaskDirectory directory, Duration timeout)
+            throws IOException, InterruptedException {
         Process child = children.get(taskId);
         if (child != null) {
             try {
@@ -465,7 +470,8 @@ public final class ProcessRuntime implements ContainerRuntime {
     /** Signals the command's process group, which includes every descendant that has not left the group. */
     private static void signal(TaskDirectory directory, String signal) throws IOException, InterruptedException {
         // A shim that an agent launched just before exiting may not have started the command yet.
-        for (int polls = 0; directory.command().isEmpty() && isRunning(directory) && polls < MAX_COMMAND_POLLS; polls++) {
+        for (int polls = 0; directory.command().isEmpty() && isRunning(directory)
+                && polls < MAX_COMMAND_POLLS; polls++) {
             Thread.sleep(COMMAND_POLL_INTERVAL);
         }
         Optional<ProcessIdentity> command = directory.command().filter(ProcessIdentity::isAlive);
@@ -494,6 +500,7 @@ public final class ProcessRuntime implements ContainerRuntime {
     }
 
     private static ContainerRuntimeException infrastructureError(Path path, Exception e) {
-        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, path + ": " + e.getMessage(), e);
+        return new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                path + ": " + e.getMessage(), e);
     }
 }

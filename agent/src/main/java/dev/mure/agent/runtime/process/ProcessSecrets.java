@@ -35,8 +35,9 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                 TaskFileMounts.Entry entry =
                         new TaskFileMounts.Entry(file.content(), Optional.empty(), Optional.empty(), target.getMode());
                 if (entries.put(target.getName(), entry) != null) {
-                    throw applicationError(file + ": another file is called " + target.getName() + " in $" + DIRECTORY_VARIABLE
-                            + ": use another target");
+                    throw applicationError(
+                            file + ": another file is called " + target.getName() + " in $" + DIRECTORY_VARIABLE
+                                    + ": use another target");
                 }
             }
             if (!file.env().isEmpty()) {
@@ -50,7 +51,8 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
     private static String variableValue(TaskFile file) throws ContainerRuntimeException {
         String text = file.content().toStringUtf8();
         if (!file.content().isValidUtf8() || text.indexOf('\0') >= 0) {
-            throw applicationError(file + " is no text, so it can't be the variable " + file.env() + ": use it as a file");
+            throw applicationError(
+                    file + " is no text, so it can't be the variable " + file.env() + ": use it as a file");
         }
         return text.replaceFirst("[\r\n]+$", "");
     }

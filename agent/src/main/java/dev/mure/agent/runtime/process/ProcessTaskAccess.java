@@ -1,11 +1,11 @@
 package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogTail;
 import dev.mure.agent.runtime.RunningCommand;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;

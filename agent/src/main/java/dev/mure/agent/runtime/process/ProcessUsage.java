@@ -1,10 +1,10 @@
 package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.UsageSample.Reading;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.process.ProcFiles.ProcessStat;
 import dev.mure.node.Deadline;
 import java.io.UncheckedIOException;
@@ -33,8 +33,10 @@ final class ProcessUsage {
         try {
             List<ProcessStat> processes = ProcFiles.liveProcesses();
             Duration sampledAt = Duration.ofNanos(System.nanoTime());
-            Map<Long, List<ProcessStat>> bySession = processes.stream().collect(Collectors.groupingBy(ProcessStat::session));
-            Map<Long, List<ProcessStat>> byParent = processes.stream().collect(Collectors.groupingBy(ProcessStat::parent));
+            Map<Long, List<ProcessStat>> bySession =
+                    processes.stream().collect(Collectors.groupingBy(ProcessStat::session));
+            Map<Long, List<ProcessStat>> byParent =
+                    processes.stream().collect(Collectors.groupingBy(ProcessStat::parent));
             for (ContainerRef container : containers) {
                 if (deadline.isExpired()) {
                     return new UsageSample(readings, "its processes could not be read in time");
@@ -43,8 +45,11 @@ final class ProcessUsage {
                         && bySession.containsKey(pid)) {
                     Set<ProcessStat> taskProcesses = withDescendants(bySession.get(pid), byParent);
                     readings.put(container,
-                            new Reading(taskProcesses.stream().mapToLong(stat -> ProcFiles.memoryBytes(stat.pid())).sum(),
-                                    taskProcesses.stream().map(ProcessStat::cpuTime).reduce(Duration.ZERO, Duration::plus), sampledAt));
+                            new Reading(
+                                    taskProcesses.stream().mapToLong(stat -> ProcFiles.memoryBytes(stat.pid())).sum(),
+                                    taskProcesses.stream().map(ProcessStat::cpuTime).reduce(Duration.ZERO,
+                                            Duration::plus),
+                                    sampledAt));
                 }
             }
             return new UsageSample(readings, "");

@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
-import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.BundledExecutable;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TimedCall;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,7 +31,8 @@ record Shim(BundledExecutable script, List<String> detachPrefix, Optional<Path> 
     /** Returns the shim whose script is installed next to the task directories. */
     static Shim in(Path tasksDirectory, List<String> detachPrefix) throws IOException {
         try (InputStream resource = Objects.requireNonNull(Shim.class.getResourceAsStream("shim.sh"))) {
-            return new Shim(new BundledExecutable(tasksDirectory.resolve("shim.sh"), resource.readAllBytes()), detachPrefix,
+            return new Shim(new BundledExecutable(tasksDirectory.resolve("shim.sh"), resource.readAllBytes()),
+                    detachPrefix,
                     SystemPrograms.splittingEnv());
         }
     }

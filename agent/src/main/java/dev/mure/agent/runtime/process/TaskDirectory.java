@@ -2,9 +2,9 @@ package dev.mure.agent.runtime.process;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

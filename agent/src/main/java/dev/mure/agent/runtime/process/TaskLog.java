@@ -131,7 +131,8 @@ final class TaskLog {
         output.rotate();
         long oldest = startOffset + size - LogRetention.MAX_FILE_BYTES;
         startOffset += size;
-        List<String> lines = Files.exists(indexFile) ? Files.readAllLines(indexFile, StandardCharsets.US_ASCII) : List.of();
+        List<String> lines =
+                Files.exists(indexFile) ? Files.readAllLines(indexFile, StandardCharsets.US_ASCII) : List.of();
         StringBuilder retained = new StringBuilder().append(startOffset).append('\n');
         parseIndex(lines.subList(Math.min(1, lines.size()), lines.size())).stream()
                 .filter(entry -> entry.end > oldest)
@@ -164,7 +165,8 @@ final class TaskLog {
                     return List.of();
                 }
                 loadIndex();
-                byte[] chunk = readBytes(offset, (int) Math.min(Math.max(maxBytes, MAX_FRAGMENT_BYTES), last.end - offset));
+                byte[] chunk =
+                        readBytes(offset, (int) Math.min(Math.max(maxBytes, MAX_FRAGMENT_BYTES), last.end - offset));
                 List<LogLine> fragments = new ArrayList<>();
                 int from = 0;
                 while (!entries.isEmpty() && from < chunk.length) {
@@ -203,7 +205,8 @@ final class TaskLog {
                             ByteBuffer.allocate((int) Math.min(INDEX_READ_BYTES, channel.size() - indexPosition));
                     read(channel, indexPosition, buffer);
                     String text = new String(buffer.array(), 0, buffer.position(), StandardCharsets.US_ASCII);
-                    int end = indexPosition + text.length() < channel.size() ? text.lastIndexOf('\n') + 1 : text.length();
+                    int end =
+                            indexPosition + text.length() < channel.size() ? text.lastIndexOf('\n') + 1 : text.length();
                     parseIndex(text.substring(0, end).lines().toList()).stream()
                             .filter(entry -> entry.end > offset)
                             .forEach(entries::addLast);

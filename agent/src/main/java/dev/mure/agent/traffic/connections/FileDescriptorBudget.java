@@ -27,7 +27,8 @@ public record FileDescriptorBudget(int limit) {
 
     static FileDescriptorBudget parse(String limits) {
         Matcher limit = LIMIT_PATTERN.matcher(limits);
-        return new FileDescriptorBudget(limit.find() ? (int) Math.min(Long.parseLong(limit.group(1)), Integer.MAX_VALUE) : DEFAULT_LIMIT);
+        return new FileDescriptorBudget(
+                limit.find() ? (int) Math.min(Long.parseLong(limit.group(1)), Integer.MAX_VALUE) : DEFAULT_LIMIT);
     }
 
     /** Each proxied connection uses two sockets. */

@@ -30,7 +30,8 @@ public final class ProxyChannels {
     public static CompletableFuture<Channel> futureWithTimeout(Duration timeout, EventLoop loop) {
         CompletableFuture<Channel> connection = new CompletableFuture<>();
         Future<?> timer = loop.schedule(
-                () -> connection.completeExceptionally(new IOException("no answer within " + timeout.toSeconds() + " s")),
+                () -> connection
+                        .completeExceptionally(new IOException("no answer within " + timeout.toSeconds() + " s")),
                 timeout.toMillis(), TimeUnit.MILLISECONDS);
         var _ = connection.whenComplete((_, _) -> timer.cancel(false));
         return connection;

@@ -87,7 +87,8 @@ public final class SourcePorts {
         });
     }
 
-    private void connectFromExplicitPort(Bootstrap bootstrap, Optional<InetAddress> source, InetSocketAddress destination,
+    private void connectFromExplicitPort(Bootstrap bootstrap, Optional<InetAddress> source,
+            InetSocketAddress destination,
             Consumer<ChannelFuture> callback, int attemptsLeft) {
         int port = firstPort + Math.floorMod(nextOffset.getAndIncrement(), portCount);
         var _ = bootstrap.localAddress(source.map(address -> new InetSocketAddress(address, port))

@@ -74,7 +74,8 @@ public final class TcpRelay {
         public void channelRead(ChannelHandlerContext context, Object message) {
             if (message == HalfClose.END) {
                 HalfClose end = openDirections == 1 ? HalfClose.LAST : HalfClose.END;
-                var _ = destination.writeAndFlush(end).addListener((ChannelFuture written) -> onHalfCloseWritten(written));
+                var _ = destination.writeAndFlush(end)
+                        .addListener((ChannelFuture written) -> onHalfCloseWritten(written));
             } else {
                 var _ = destination.write(message);
             }

@@ -1,7 +1,7 @@
 package dev.mure.agent.traffic.datagrams;
 
-import dev.mure.agent.traffic.connections.IdleTracker;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.agent.traffic.connections.IdleTracker;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 

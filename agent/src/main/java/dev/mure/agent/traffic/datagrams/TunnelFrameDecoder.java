@@ -52,7 +52,8 @@ public final class TunnelFrameDecoder extends ByteToMessageDecoder {
             out.add(in.readRetainedSlice(length));
         } else if (in.readableBytes() >= LENGTH_BYTES) {
             int length = in.getInt(in.readerIndex());
-            if (length < 0 || (expectingMessage && length > MAX_MESSAGE_BYTES) || (datagramMode && !Datagram.isValidLength(length))) {
+            if (length < 0 || (expectingMessage && length > MAX_MESSAGE_BYTES)
+                    || (datagramMode && !Datagram.isValidLength(length))) {
                 throw new CorruptedFrameException("a frame of " + length + " bytes");
             }
             if (datagramMode) {

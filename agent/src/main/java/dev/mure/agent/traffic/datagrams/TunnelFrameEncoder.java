@@ -18,7 +18,8 @@ public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
                 var _ = context.write(lengthPrefix(context, 0), promise);
             }
             case Datagram(int flow, ByteBuf content) -> {
-                var _ = context.write(lengthPrefix(context, Datagram.HEADER_BYTES + content.readableBytes()).writeInt(flow));
+                var _ = context
+                        .write(lengthPrefix(context, Datagram.HEADER_BYTES + content.readableBytes()).writeInt(flow));
                 var _ = context.write(content, promise);
             }
             case MessageLite controlMessage -> {

@@ -46,13 +46,15 @@ public final class BindAddresses {
         }
         // An address that cannot be bound for another reason, such as a tentative one, takes no traffic anyway.
         List<BindFailure> relevant = failed.stream().filter(item -> item.inUse || open.isEmpty())
-                .sorted(Comparator.comparing((BindFailure item) -> !item.inUse).thenComparing(item -> item.binding.host()))
+                .sorted(Comparator.comparing((BindFailure item) -> !item.inUse)
+                        .thenComparing(item -> item.binding.host()))
                 .toList();
         return relevant.stream().findFirst().map(first -> ClosedPort.newBuilder()
                 .setProtocol(port.protocol())
                 .setNumber(port.number())
                 .setReason(first.reason)
-                .addAllAddresses(open.isEmpty() ? List.of() : relevant.stream().map(item -> item.binding.host()).toList())
+                .addAllAddresses(
+                        open.isEmpty() ? List.of() : relevant.stream().map(item -> item.binding.host()).toList())
                 .build());
     }
 

@@ -80,7 +80,8 @@ public final class LoadBalancer {
             drain.tasks.addAll(inFlight.keySet());
             pendingDrains.add(drain);
             // A task may have returned to the routes.
-            pendingDrains.forEach(pending -> pending.tasks.removeIf(key -> newTable.hasTarget(key.serviceId, key.taskId)));
+            pendingDrains
+                    .forEach(pending -> pending.tasks.removeIf(key -> newTable.hasTarget(key.serviceId, key.taskId)));
             completed = removeCompleted();
         } finally {
             lock.unlock();
@@ -201,7 +202,8 @@ public final class LoadBalancer {
         lock.lock();
         try {
             TaskKey key = new TaskKey(selection.serviceId, selection.target.getTaskId());
-            newlyPenalized = failed && penalizedUntil.put(key.taskId, System.nanoTime() + PENALTY_DURATION.toNanos()) == null;
+            newlyPenalized =
+                    failed && penalizedUntil.put(key.taskId, System.nanoTime() + PENALTY_DURATION.toNanos()) == null;
             if (inFlight.computeIfPresent(key, (_, count) -> count == 1 ? null : count - 1) == null) {
                 pendingDrains.forEach(pending -> pending.tasks.remove(key));
             }

@@ -20,7 +20,8 @@ public final class LocalAddresses {
      * The agent's DNS server needs its port on the mesh interface for itself, and no client connects to the hairpin
      * interface.
      */
-    private static final Set<String> EXCLUDED_INTERFACES = Set.of(NodeNetworks.MESH_INTERFACE, PortRules.HAIRPIN_INTERFACE);
+    private static final Set<String> EXCLUDED_INTERFACES =
+            Set.of(NodeNetworks.MESH_INTERFACE, PortRules.HAIRPIN_INTERFACE);
 
     private LocalAddresses() {}
 

@@ -11,7 +11,8 @@ import dev.mure.v1.PortConfig.Protocol;
  * @param bindAddress an IP address or an interface name; empty for all addresses
  * @param preservesClientAddress true if the tasks must see the clients' source addresses
  */
-public record PublishedPort(PortConfig.Protocol protocol, String bindAddress, int number, boolean preservesClientAddress) {
+public record PublishedPort(PortConfig.Protocol protocol, String bindAddress, int number,
+        boolean preservesClientAddress) {
 
     static PublishedPort of(IngressPort port) {
         return new PublishedPort(port.getProtocol() == Protocol.UDP ? Protocol.UDP : Protocol.TCP, port.getOnlyAt(),

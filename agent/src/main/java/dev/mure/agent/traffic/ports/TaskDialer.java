@@ -1,12 +1,12 @@
 package dev.mure.agent.traffic.ports;
 
-import dev.mure.agent.traffic.tunnel.DatagramTunnelPool;
-import dev.mure.agent.traffic.tunnel.TunnelConnection;
-import dev.mure.agent.traffic.tunnel.MeshDialer;
-import dev.mure.agent.traffic.tunnel.TunnelDialer;
-import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
+import dev.mure.agent.traffic.tunnel.DatagramTunnelPool;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
+import dev.mure.agent.traffic.tunnel.MeshDialer;
+import dev.mure.agent.traffic.tunnel.TunnelConnection;
+import dev.mure.agent.traffic.tunnel.TunnelDialer;
 import dev.mure.v1.RouteTarget;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -47,7 +47,8 @@ public final class TaskDialer implements TcpProxy.Dialer {
             if (failure instanceof ConnectException) {
                 var _ = meshDialer.connect(loop, target, port)
                         .whenComplete(
-                                (meshChannel, meshFailure) -> complete(connection, meshChannel, meshFailure == null ? null : failure));
+                                (meshChannel, meshFailure) -> complete(connection, meshChannel,
+                                        meshFailure == null ? null : failure));
             } else {
                 complete(connection, connected, failure);
             }
@@ -55,7 +56,8 @@ public final class TaskDialer implements TcpProxy.Dialer {
         return connection;
     }
 
-    private static void complete(CompletableFuture<Channel> connection, Channel connected, @Nullable Throwable failure) {
+    private static void complete(CompletableFuture<Channel> connection, Channel connected,
+            @Nullable Throwable failure) {
         if (failure == null) {
             if (!connection.complete(connected)) {
                 ProxyChannels.close(connected);

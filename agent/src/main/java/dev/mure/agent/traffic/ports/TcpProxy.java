@@ -45,7 +45,8 @@ public final class TcpProxy {
     /**
      * @param serverChannelType must match the transport of the event loops
      */
-    public TcpProxy(EventLoopGroup loops, Class<? extends ServerSocketChannel> serverChannelType, LoadBalancer loadBalancer, Dialer dialer,
+    public TcpProxy(EventLoopGroup loops, Class<? extends ServerSocketChannel> serverChannelType,
+            LoadBalancer loadBalancer, Dialer dialer,
             ConnectionLimiter connectionLimiter) {
         this.loops = loops;
         this.serverChannelType = serverChannelType;
@@ -64,7 +65,8 @@ public final class TcpProxy {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        channel.pipeline().addLast(TcpKeepAlive.INSTANCE, new HalfCloseHandler(), new PreConnectBuffer());
+                        channel.pipeline().addLast(TcpKeepAlive.INSTANCE, new HalfCloseHandler(),
+                                new PreConnectBuffer());
                         channel.eventLoop().execute(() -> proxy(channel, binding.port()));
                     }
                 })

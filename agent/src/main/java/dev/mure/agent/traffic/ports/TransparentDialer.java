@@ -1,8 +1,8 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.network.TransparentReturnPath;
-import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.connections.ProxyChannels;
+import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.RouteTarget;
 import io.netty.bootstrap.Bootstrap;
@@ -88,14 +88,17 @@ public final class TransparentDialer implements TcpProxy.Dialer {
     private void connectTransparently(Channel client, InetAddress clientAddress, String task, int port,
             CompletableFuture<Channel> connection) {
         int repairCount = returnPath.repairCount();
-        var _ = localDialer.connect(client.eventLoop(), task, port, taskAddress -> bootstrap(clientAddress, taskAddress.getAddress()))
+        var _ = localDialer
+                .connect(client.eventLoop(), task, port,
+                        taskAddress -> bootstrap(clientAddress, taskAddress.getAddress()))
                 .whenComplete((connected, failure) -> {
                     if (!(failure instanceof ConnectTimeoutException)) {
                         complete(connection, connected, failure);
                         return;
                     }
                     // Another process may have removed the rules of the return path.
-                    var _ = returnPath.repair().completeOnTimeout(null, REPAIR_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    var _ = returnPath.repair()
+                            .completeOnTimeout(null, REPAIR_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .thenRun(() -> client.eventLoop().execute(() -> {
                                 if (returnPath.repairCount() == repairCount) {
                                     connectDirectly(client, task, port, connection);
@@ -107,18 +110,20 @@ public final class TransparentDialer implements TcpProxy.Dialer {
     }
 
     private void connectDirectly(Channel client, String task, int port, CompletableFuture<Channel> connection) {
-        var _ = localDialer.connect(client.eventLoop(), task, port, _ -> bootstrap()).whenComplete((connected, failure) -> {
-            if (failure == null) {
-                if (isolatedTasks.size() >= MAX_CACHE_SIZE) {
-                    isolatedTasks.clear(); // Most entries are for exited tasks.
-                }
-                isolatedTasks.put(task, System.nanoTime());
-            }
-            complete(connection, connected, failure);
-        });
+        var _ = localDialer.connect(client.eventLoop(), task, port, _ -> bootstrap())
+                .whenComplete((connected, failure) -> {
+                    if (failure == null) {
+                        if (isolatedTasks.size() >= MAX_CACHE_SIZE) {
+                            isolatedTasks.clear(); // Most entries are for exited tasks.
+                        }
+                        isolatedTasks.put(task, System.nanoTime());
+                    }
+                    complete(connection, connected, failure);
+                });
     }
 
-    private static void complete(CompletableFuture<Channel> connection, Channel connected, @Nullable Throwable failure) {
+    private static void complete(CompletableFuture<Channel> connection, Channel connected,
+            @Nullable Throwable failure) {
         if (failure == null) {
             connection.complete(connected);
         } else {
@@ -143,7 +148,8 @@ public final class TransparentDialer implements TcpProxy.Dialer {
      * which would not recognize them.
      */
     boolean canUseClientAddress(InetAddress clientAddress, InetAddress task) {
-        return clientAddress instanceof Inet4Address && task instanceof Inet4Address && !clientAddress.isLoopbackAddress()
+        return clientAddress instanceof Inet4Address && task instanceof Inet4Address
+                && !clientAddress.isLoopbackAddress()
                 && !task.isLoopbackAddress()
                 && subnet(task).filter(subnet -> subnet.contains(range(clientAddress))).isEmpty();
     }

@@ -1,11 +1,10 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
-import dev.mure.agent.traffic.datagrams.UdpFlow;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
+import dev.mure.agent.traffic.datagrams.UdpFlow;
 import dev.mure.agent.traffic.datagrams.UdpSocket;
-
 import dev.mure.agent.traffic.ports.BindAddresses.Binding;
 import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
 import io.netty.bootstrap.Bootstrap;
@@ -89,7 +88,8 @@ public final class UdpProxy {
             Client(Channel channel, InetSocketAddress address) {
                 this.channel = channel;
                 this.address = address;
-                flow = new UdpFlow(channel.eventLoop(), flowLimiter, this, () -> selection.ifPresent(loadBalancer::penalize));
+                flow = new UdpFlow(channel.eventLoop(), flowLimiter, this,
+                        () -> selection.ifPresent(loadBalancer::penalize));
             }
 
             void connectToTask() {

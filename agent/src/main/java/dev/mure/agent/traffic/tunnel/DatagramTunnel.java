@@ -3,9 +3,8 @@ package dev.mure.agent.traffic.tunnel;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.datagrams.Datagram;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
-import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.RemoteFlowEndpoint;
-
+import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

@@ -2,10 +2,9 @@ package dev.mure.agent.traffic.tunnel;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.datagrams.Datagram;
-import dev.mure.agent.traffic.datagrams.UdpFlow;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.datagrams.RemoteFlowEndpoint;
-
+import dev.mure.agent.traffic.datagrams.UdpFlow;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -33,7 +32,8 @@ final class DatagramTunnelHandler extends ChannelInboundHandlerAdapter {
     /**
      * @param isPeerBlocked returns true if the other agent may not open any more flows
      */
-    DatagramTunnelHandler(Channel channel, LocalTaskDialer localDialer, String taskId, int port, FlowLimiter flowLimiter,
+    DatagramTunnelHandler(Channel channel, LocalTaskDialer localDialer, String taskId, int port,
+            FlowLimiter flowLimiter,
             BooleanSupplier isPeerBlocked) {
         this.channel = channel;
         this.localDialer = localDialer;
@@ -64,7 +64,8 @@ final class DatagramTunnelHandler extends ChannelInboundHandlerAdapter {
 
     private UdpFlow openFlow(int flowId) {
         UdpFlow flow = new UdpFlow(channel.eventLoop(), flowLimiter,
-                new RemoteFlowEndpoint(channel, flowId, () -> flows.remove(flowId)), () -> ProxyChannels.close(channel));
+                new RemoteFlowEndpoint(channel, flowId, () -> flows.remove(flowId)),
+                () -> ProxyChannels.close(channel));
         flows.put(flowId, flow);
         var _ = localDialer.openFlow(channel.eventLoop(), taskId, port, flow).whenComplete((task, failure) -> {
             if (failure == null) {

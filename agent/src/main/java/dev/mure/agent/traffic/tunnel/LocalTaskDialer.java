@@ -2,10 +2,10 @@ package dev.mure.agent.traffic.tunnel;
 
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
-import dev.mure.agent.traffic.connections.ProxyChannels;
-import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.connections.HalfCloseHandler;
+import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.SourcePorts;
+import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.agent.traffic.datagrams.UdpSocket;
 import dev.mure.v1.IngressPort;
@@ -134,7 +134,8 @@ public final class LocalTaskDialer {
         if (address != null) {
             connect(loop, bootstrapFactory, endpoint, address, connection);
         } else {
-            Thread.ofVirtual().name("endpoint-" + taskId).start(() -> lookUp(loop, bootstrapFactory, endpoint, connection));
+            Thread.ofVirtual().name("endpoint-" + taskId)
+                    .start(() -> lookUp(loop, bootstrapFactory, endpoint, connection));
         }
         return connection;
     }
@@ -155,7 +156,8 @@ public final class LocalTaskDialer {
         }
     }
 
-    private InetSocketAddress lookUp(Endpoint endpoint) throws IOException, ContainerRuntimeException, InterruptedException {
+    private InetSocketAddress lookUp(Endpoint endpoint)
+            throws IOException, ContainerRuntimeException, InterruptedException {
         InetSocketAddress address = addressCache.get(endpoint);
         if (address == null) {
             address = endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)

@@ -1,10 +1,10 @@
 package dev.mure.agent.traffic.tunnel;
 
 import dev.mure.agent.routes.RouteTable;
-import dev.mure.agent.traffic.connections.ProxyChannels;
-import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.connections.HalfCloseHandler;
+import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.SourcePorts;
+import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.MeshNode;
@@ -79,8 +79,9 @@ public final class MeshDialer {
     private Optional<MeshPath> findPath(RouteTarget target, int port) {
         RouteTable table = routes.get();
         return meshAddress(table, nodeId).flatMap(source -> meshAddress(table, target.getNodeId())
-                .flatMap(destination -> publishedPort(table, target, port).map(publishedNumber -> new MeshPath(new InetSocketAddress(source, 0),
-                        new InetSocketAddress(destination, publishedNumber)))));
+                .flatMap(destination -> publishedPort(table, target, port)
+                        .map(publishedNumber -> new MeshPath(new InetSocketAddress(source, 0),
+                                new InetSocketAddress(destination, publishedNumber)))));
     }
 
     private static Optional<InetAddress> meshAddress(RouteTable table, String node) {

@@ -14,7 +14,8 @@ import java.util.function.Predicate;
  * @param advertisedHost the host that other agents connect to
  * @param advertisedPort the port that other agents connect to; empty for the listen port
  */
-record TunnelAddress(String host, int port, boolean allowsOtherPort, String advertisedHost, Optional<Integer> advertisedPort) {
+record TunnelAddress(String host, int port, boolean allowsOtherPort, String advertisedHost,
+        Optional<Integer> advertisedPort) {
 
     static final int DEFAULT_PORT = 7373;
     private static final String WILDCARD_ADDRESS = "0.0.0.0";

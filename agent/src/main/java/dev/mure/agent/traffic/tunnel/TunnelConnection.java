@@ -102,7 +102,8 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        pendingRequest.ifPresent(pending -> pending.completeExceptionally(new IOException("its agent ended the connection")));
+        pendingRequest
+                .ifPresent(pending -> pending.completeExceptionally(new IOException("its agent ended the connection")));
         context.fireChannelInactive();
     }
 }

@@ -1,12 +1,12 @@
 package dev.mure.agent.traffic.tunnel;
 
-import dev.mure.agent.traffic.tunnel.ConnectionPool.PoolKey;
-import dev.mure.agent.traffic.connections.ProxyChannels;
-import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.connections.CloseOnFailure;
+import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.SourcePorts;
+import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
+import dev.mure.agent.traffic.tunnel.ConnectionPool.PoolKey;
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.PassageAnswer;
 import dev.mure.v1.PassageRequest;

@@ -1,10 +1,9 @@
 package dev.mure.agent.traffic.tunnel;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
-
 import dev.mure.node.Deadline;
-import dev.mure.node.NodeAddress;
 import dev.mure.node.LocalAddress;
+import dev.mure.node.NodeAddress;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -86,7 +85,8 @@ public final class TunnelListeners implements AutoCloseable {
 
     private void reconcile() throws InterruptedException {
         Optional<TunnelAddress> desired =
-                options.advertisedHost().or(this::detectLocalHost).map(host -> TunnelAddress.of(options, host, LocalAddress::isLoopback));
+                options.advertisedHost().or(this::detectLocalHost)
+                        .map(host -> TunnelAddress.of(options, host, LocalAddress::isLoopback));
         // Keep listening while no address is available: an address that is lost briefly usually comes back.
         if (desired.isPresent() && (listener.isEmpty() || !desired.equals(currentAddress))) {
             boolean samePort = listener.isPresent() && port == desired.get().port();
@@ -105,7 +105,8 @@ public final class TunnelListeners implements AutoCloseable {
                 log.debug("No way to {}: {}", manager, e.getMessage());
             }
         }
-        return TunnelAddress.choose(localHosts, currentAddress.map(TunnelAddress::advertisedHost), LocalAddress::isLoopback);
+        return TunnelAddress.choose(localHosts, currentAddress.map(TunnelAddress::advertisedHost),
+                LocalAddress::isLoopback);
     }
 
     private void listen(TunnelAddress desired, Deadline releaseDeadline) throws InterruptedException {

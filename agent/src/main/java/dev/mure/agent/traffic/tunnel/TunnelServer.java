@@ -1,10 +1,10 @@
 package dev.mure.agent.traffic.tunnel;
 
+import dev.mure.agent.traffic.connections.CloseOnFailure;
+import dev.mure.agent.traffic.connections.ConnectionLimiter;
+import dev.mure.agent.traffic.connections.IdleTracker;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TcpKeepAlive;
-import dev.mure.agent.traffic.connections.CloseOnFailure;
-import dev.mure.agent.traffic.connections.IdleTracker;
-import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import dev.mure.agent.traffic.connections.TcpRelay;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
@@ -60,7 +60,8 @@ public final class TunnelServer {
     /**
      * @param isRemoved tests whether a node id was removed from the cluster
      */
-    public TunnelServer(EventLoopGroup loops, SslContext tls, LocalTaskDialer localDialer, Predicate<String> isRemoved, ConnectionLimiter connectionLimiter,
+    public TunnelServer(EventLoopGroup loops, SslContext tls, LocalTaskDialer localDialer, Predicate<String> isRemoved,
+            ConnectionLimiter connectionLimiter,
             FlowLimiter flowLimiter) {
         this.loops = loops;
         this.tls = tls;
@@ -100,7 +101,8 @@ public final class TunnelServer {
     }
 
     private static boolean isRelaying(Channel connection) {
-        return connection.pipeline().get(RequestHandler.class) == null && connection.pipeline().get(DatagramTunnelHandler.class) == null;
+        return connection.pipeline().get(RequestHandler.class) == null
+                && connection.pipeline().get(DatagramTunnelHandler.class) == null;
     }
 
     /** Handles an idle tunnel connection that is waiting for a request. */
@@ -124,7 +126,8 @@ public final class TunnelServer {
         private void startIdleTimer(ChannelHandlerContext context) {
             idleConnections.touch(context.channel()).ifPresent(ProxyChannels::close);
             idleTimer = Optional
-                    .of(context.executor().schedule(() -> ProxyChannels.close(context.channel()), IDLE_TIMEOUT.toMillis(),
+                    .of(context.executor().schedule(() -> ProxyChannels.close(context.channel()),
+                            IDLE_TIMEOUT.toMillis(),
                             TimeUnit.MILLISECONDS));
         }
 

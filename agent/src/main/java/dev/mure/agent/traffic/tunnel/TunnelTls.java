@@ -35,7 +35,8 @@ public final class TunnelTls {
 
     private static SslContext build(SslContextBuilder builder, NodeTls node) {
         try {
-            return builder.trustManager(node.trustManager(ALL_ROLES)).sslProvider(GrpcTls.PROVIDER).protocols(NodeTls.PROTOCOL)
+            return builder.trustManager(node.trustManager(ALL_ROLES)).sslProvider(GrpcTls.PROVIDER)
+                    .protocols(NodeTls.PROTOCOL)
                     .build();
         } catch (SSLException e) {
             throw new IllegalStateException("this JDK has no " + NodeTls.PROTOCOL, e);

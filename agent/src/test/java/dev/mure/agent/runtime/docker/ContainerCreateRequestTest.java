@@ -6,8 +6,8 @@ import com.github.dockerjava.api.command.CreateContainerCmd;
 import com.github.dockerjava.api.model.ExposedPort;
 import com.github.dockerjava.api.model.Ports;
 import com.github.dockerjava.core.command.CreateContainerCmdImpl;
-import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRequest;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
@@ -25,8 +25,9 @@ class ContainerCreateRequestTest {
     private static Map<ExposedPort, Ports.Binding[]> bindings(boolean rootless, IngressPort... ports) {
         ContainerRequest request = new ContainerRequest("t1", "s1", "web", 1, 1, TaskSpec.getDefaultInstance(),
                 Optional.empty(), List.of(), Optional.empty(), List.of(ports), NetworkAttachments.NONE);
-        CreateContainerCmd create = ContainerCreateRequest.populate(new CreateContainerCmdImpl(_ -> null, null, "web:1"),
-                new NodeScope("c1", "n1"), request, Optional.empty(), rootless);
+        CreateContainerCmd create =
+                ContainerCreateRequest.populate(new CreateContainerCmdImpl(_ -> null, null, "web:1"),
+                        new NodeScope("c1", "n1"), request, Optional.empty(), rootless);
         Ports bound = Objects.requireNonNull(create.getHostConfig()).getPortBindings();
         return bound == null ? Map.of() : bound.getBindings();
     }

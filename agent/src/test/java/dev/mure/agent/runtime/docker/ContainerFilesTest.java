@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.github.dockerjava.api.model.ContainerConfig;
-import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.SampleFiles;
-import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskSpec;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.core.DockerClientConfig;
-import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.ContainerState;
 import dev.mure.v1.PortConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.Network.Ipam;
-import dev.mure.agent.runtime.NetworkAttachments;
-import dev.mure.agent.runtime.NetworkAttachments.Attachment;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NetworkAttachments.Attachment;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.NetworkAttachment;

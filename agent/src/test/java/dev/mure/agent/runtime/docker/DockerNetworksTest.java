@@ -11,8 +11,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DockerNetworksTest {
 
-    private static final DockerNetworks.BridgeSpec NETWORK = new DockerNetworks.BridgeSpec("shop", Map.of(), "mure-shop",
-            "10.64.0.0/18", "10.64.0.128/26", "10.64.0.129", 1420);
+    private static final DockerNetworks.BridgeSpec NETWORK =
+            new DockerNetworks.BridgeSpec("shop", Map.of(), "mure-shop",
+                    "10.64.0.0/18", "10.64.0.128/26", "10.64.0.129", 1420);
 
     @ParameterizedTest
     @CsvSource({"1.41,false", "1.47,false", "1.48,true", "1.52,true"})

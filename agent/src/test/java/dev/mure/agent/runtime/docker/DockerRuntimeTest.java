@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.entry;
 import static org.awaitility.Awaitility.await;
 
 import com.github.dockerjava.api.model.HostConfig;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeContract;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
 import dev.mure.agent.runtime.docker.images.PulledImages;
@@ -101,7 +101,8 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     void anUnreachableRegistryIsTroubleThatMayPass() {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage("localhost:1/web:1").build();
         try (DockerRuntime own = impatient()) {
-            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> own.prepare(scope, request(spec)))
+            assertThatExceptionOfType(ContainerRuntimeException.class)
+                    .isThrownBy(() -> own.prepare(scope, request(spec)))
                     .withMessageStartingWith("registry localhost:1 is out of reach (")
                     .extracting(ContainerRuntimeException::kind)
                     .isEqualTo(ContainerRuntimeException.Kind.REGISTRY);
@@ -390,7 +391,8 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     @Test
     void aPausedContainerIsNotTakenForUnhealthy() throws Exception {
         ContainerRef container = startHealthy();
-        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
+                .contains(new ContainerHealth.Healthy());
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             connection.run("pause", SOON, docker -> docker.pauseContainerCmd(container.id()).exec());
             assertThat(runtime.find(scope, container.taskId())).get().satisfies(held -> {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.TaskAccessContract;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPart;

@@ -31,7 +31,8 @@ class EngineDataDirectoriesTest {
 
     @Test
     void anEngineWithItsOwnImageStoreHasAllBelowItsRoot() throws Exception {
-        assertThat(EngineDataDirectories.directories(engine("[\"Backing Filesystem\", \"extfs\"]"))).containsExactly(docker);
+        assertThat(EngineDataDirectories.directories(engine("[\"Backing Filesystem\", \"extfs\"]")))
+                .containsExactly(docker);
     }
 
     @Test

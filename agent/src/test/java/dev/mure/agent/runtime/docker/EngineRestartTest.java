@@ -3,13 +3,13 @@ package dev.mure.agent.runtime.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.TaskSpec;
@@ -104,11 +104,13 @@ class EngineRestartTest {
 
     @Test
     void healthIsToldAgainAfterTheEngineCrashed() throws Exception {
-        assertThat(runtime.awaitHealth(startHealthy(), new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
+        assertThat(runtime.awaitHealth(startHealthy(), new ContainerHealth.Starting()))
+                .contains(new ContainerHealth.Healthy());
         DOCKER.engine().crashAndRestart();
         ContainerRef second = startHealthy();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            assertThat(threads.submit(() -> eventually(() -> runtime.awaitHealth(second, new ContainerHealth.Starting()))))
+            assertThat(
+                    threads.submit(() -> eventually(() -> runtime.awaitHealth(second, new ContainerHealth.Starting()))))
                     .succeedsWithin(NOTICED)
                     .isEqualTo(Optional.of(new ContainerHealth.Healthy()));
         }
@@ -123,7 +125,8 @@ class EngineRestartTest {
                         .setInterval(com.google.protobuf.Duration.newBuilder().setSeconds(2))
                         .setTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(5))
                         .setRetries(1))));
-        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(new ContainerHealth.Healthy());
+        assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
+                .contains(new ContainerHealth.Healthy());
         DOCKER.engine().hang();
         try {
             await().atMost(SOON).until(() -> isSaidToBe("unhealthy", container));
@@ -132,7 +135,8 @@ class EngineRestartTest {
         }
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<Optional<ContainerHealth>> news =
-                    threads.submit(() -> eventually(() -> runtime.awaitHealth(container, new ContainerHealth.Healthy())));
+                    threads.submit(
+                            () -> eventually(() -> runtime.awaitHealth(container, new ContainerHealth.Healthy())));
             assertThat(runtime.find(scope, container.taskId())).get()
                     .extracting(ExistingContainer::health).isNotInstanceOf(ContainerHealth.Unhealthy.class);
             await().atMost(SOON).until(() -> isSaidToBe("healthy", container));

@@ -74,7 +74,8 @@ class MirroredImagesTest {
             ContainerRuntimeException.Kind kind, String words) {
         version = engineVersion;
         mirrors = engineMirrors;
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.resolveDigest(image, LOGIN, SOON))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> runtime.resolveDigest(image, LOGIN, SOON))
                 .withMessageStartingWith(words).extracting(ContainerRuntimeException::kind).isEqualTo(kind);
     }
 
@@ -82,7 +83,8 @@ class MirroredImagesTest {
     @Test
     void aLoginNamesItsRegistryAsEnginesKnowIt() {
         version = "1.43";
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.resolveDigest("web:1", LOGIN, SOON));
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> runtime.resolveDigest("web:1", LOGIN, SOON));
         assertThat(new String(Base64.getUrlDecoder().decode(logins.getFirst()), StandardCharsets.UTF_8))
                 .contains("\"serveraddress\":\"https://index.docker.io/v1/\"");
     }

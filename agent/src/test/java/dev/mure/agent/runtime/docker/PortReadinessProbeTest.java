@@ -66,7 +66,8 @@ class PortReadinessProbeTest {
 
         assertThat(isAwaited(published, STARTED)).isFalse();
         assertThat(
-                new PortReadinessProbe(proc, _ -> new ExposedPort[]{ExposedPort.tcp(9001)}).isAwaitingListen(published, STARTED))
+                new PortReadinessProbe(proc, _ -> new ExposedPort[]{ExposedPort.tcp(9001)}).isAwaitingListen(published,
+                        STARTED))
                 .as("the image exposes it too").isTrue();
     }
 

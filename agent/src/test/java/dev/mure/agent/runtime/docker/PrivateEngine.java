@@ -193,7 +193,8 @@ final class PrivateEngine {
     private Process launch() throws IOException {
         Files.deleteIfExists(directory.resolve("pid"));
         List<String> command = new ArrayList<>(List.of(find("dockerd").orElseThrow().toString(), "-H", address(),
-                "--data-root", directory.resolve("data").toString(), "--exec-root", directory.resolve("exec").toString(),
+                "--data-root", directory.resolve("data").toString(), "--exec-root",
+                directory.resolve("exec").toString(),
                 "--pidfile", directory.resolve("pid").toString(), "--bridge", bridge, "--iptables=false",
                 "--ip6tables=false"));
         command.addAll(options);

@@ -3,13 +3,13 @@ package dev.mure.agent.runtime.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.ImageStore;
+import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.images.Emulators;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
@@ -153,7 +153,8 @@ class PrivateImagesTest {
     }
 
     private void assertFails(DockerRuntime on, Optional<StoredLogin> login, String message) {
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> prepare(on, Optional.empty(), login))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> prepare(on, Optional.empty(), login))
                 .satisfies(failure -> assertThat(failure.reason()).contains(message)
                         .doesNotContain(PasswordRegistry.PASSWORD, "\n"))
                 .extracting(ContainerRuntimeException::kind)

@@ -4,18 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeContract;
-import dev.mure.agent.runtime.ContainerState;
-import dev.mure.agent.runtime.ContainerHealth;
-import dev.mure.agent.runtime.ExistingContainer;
-import dev.mure.agent.runtime.NeighbourContainer;
-import dev.mure.agent.runtime.NodeScope;
-import dev.mure.agent.runtime.LogRetention;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.LogRetention;
+import dev.mure.agent.runtime.NeighbourContainer;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
@@ -99,7 +99,8 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     @ValueSource(strings = {"../images/box:1", "box/../box:1", "box:..", "/box:1", "box:1/../1", "box//1", "Box:1", ""})
     void aReferenceDoesNotLeadOutOfTheImagesDirectory(String reference) {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(reference).build();
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> runtime.prepare(scope, request(spec)))
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.IMAGE);
     }
@@ -287,7 +288,8 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     void anotherUserIsRefused() {
         ContainerSpec spec =
                 ContainerSpec.newBuilder().setImage(image()).addCommand("true").setUser("somebody").build();
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request(spec)))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> runtime.prepare(scope, request(spec)))
                 .withMessageContaining("user somebody");
     }
 

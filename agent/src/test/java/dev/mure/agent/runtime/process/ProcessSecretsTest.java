@@ -3,14 +3,14 @@ package dev.mure.agent.runtime.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.agent.files.SampleFiles;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.TaskFileMounts;
-import dev.mure.agent.files.SampleFiles;
-import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
-import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.NetworkAttachments;
+import dev.mure.agent.runtime.NodeScope;
 import dev.mure.node.SharedMemoryDirectory;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskSpec;
@@ -40,7 +40,8 @@ class ProcessSecretsTest {
         List<TaskFile> files = List.of(SampleFiles.secret("db", "db", "0", 0400, "planted-secret"),
                 SampleFiles.config("site", "etc/site", "planted-config"),
                 SampleFiles.variable("token", "TOKEN", "planted-token\n"));
-        TaskFileMounts memory = TaskFileMounts.in(SharedMemoryDirectory.directory(UUID.randomUUID().toString()).orElseThrow());
+        TaskFileMounts memory =
+                TaskFileMounts.in(SharedMemoryDirectory.directory(UUID.randomUUID().toString()).orElseThrow());
         Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(directory.resolve("images/box/1/image.json"), "{}");
         String script = "read -r a <$CREDENTIALS_DIRECTORY/db; read -r b <$CREDENTIALS_DIRECTORY/etc/site;"
@@ -80,7 +81,8 @@ class ProcessSecretsTest {
         return Stream.of(
                 Arguments.of(List.of(SampleFiles.secret("db", "/etc/db", "0", 0400, "x")),
                         "secret db: target /etc/db is not possible for a plain process"),
-                Arguments.of(List.of(SampleFiles.secret("db", "db", "0", 0400, "x"), SampleFiles.config("db", "db", "x")),
+                Arguments.of(
+                        List.of(SampleFiles.secret("db", "db", "0", 0400, "x"), SampleFiles.config("db", "db", "x")),
                         "config db: another file is called db"),
                 Arguments.of(List.of(SampleFiles.variable("db", "DB", "a\0b")), "secret db is no text"));
     }

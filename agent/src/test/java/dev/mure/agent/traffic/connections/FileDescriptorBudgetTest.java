@@ -36,6 +36,7 @@ class FileDescriptorBudgetTest {
                 .mapToInt(line -> Integer.parseInt(line.substring(line.indexOf('=') + 1)))
                 .sum();
         assertThat(Files.readString(Path.of("../docs/networks.md")))
-                .contains(String.format(Locale.ROOT, "%,d connections", new FileDescriptorBudget(limit).maxConnections()));
+                .contains(String.format(Locale.ROOT, "%,d connections",
+                        new FileDescriptorBudget(limit).maxConnections()));
     }
 }

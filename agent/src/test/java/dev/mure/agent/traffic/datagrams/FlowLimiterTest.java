@@ -42,7 +42,8 @@ class FlowLimiterTest {
     void whatComesBeforeTheTaskWaitsForIt() {
         Heard client = new Heard();
         Heard task = new Heard();
-        UdpFlow flow = new UdpFlow(channel.eventLoop(), new FlowLimiter(10, LONG), client, () -> client.heard.add("(refused)"));
+        UdpFlow flow = new UdpFlow(channel.eventLoop(), new FlowLimiter(10, LONG), client,
+                () -> client.heard.add("(refused)"));
         for (int i = 0; i < 20; i++) {
             flow.sendToTask(text("q" + i));
         }

@@ -26,6 +26,7 @@ class TransparentDialerTest {
         }, (_, _, _) -> {
             throw new AssertionError("nobody is called");
         }, _ -> Set.of()), TransparentReturnPath.NONE, _ -> AddressRange.parse("172.17.0.1/16"));
-        assertThat(addresses.canUseClientAddress(InetAddress.ofLiteral(caller), InetAddress.ofLiteral(task))).isEqualTo(lent);
+        assertThat(addresses.canUseClientAddress(InetAddress.ofLiteral(caller), InetAddress.ofLiteral(task)))
+                .isEqualTo(lent);
     }
 }

@@ -7,10 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.traffic.IngressProxy;
 import dev.mure.agent.traffic.TestNodes;
 import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.TestServer;
-import dev.mure.agent.traffic.IngressProxy;
 import dev.mure.agent.traffic.connections.HalfClose;
 import dev.mure.agent.traffic.connections.IdleTracker;
 import dev.mure.agent.traffic.ports.LocalAddresses;
@@ -136,8 +136,9 @@ class TunnelServerTest {
         NodeTls tls = cluster.tls("six");
         LocalTaskDialer tasks = new LocalTaskDialer((id, _, _) -> Optional.of(new ContainerRef(id, id)),
                 (_, _, _) -> Optional.of(server.address()), _ -> Set.of());
-        try (IngressProxy traffic = new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
-                Optional.empty()), List::of, TransparentReturnPath.NONE)) {
+        try (IngressProxy traffic =
+                new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
+                        Optional.empty()), List::of, TransparentReturnPath.NONE)) {
             traffic.start();
             assertThat(traffic.tunnelAddress()).startsWith("[::1]:");
             RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(traffic.tunnelAddress()).build();

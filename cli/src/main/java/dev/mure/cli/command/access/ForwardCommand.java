@@ -7,9 +7,9 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.DuplexStream;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.ForwardRequest;
 import dev.mure.v1.StartForward;
 import dev.mure.v1.TaskInput;
@@ -64,8 +64,9 @@ public final class ForwardCommand implements Command {
                 Thread.ofVirtual().name("mure-forward").start(() -> serve(invocation, startRequest, socket));
             }
         } catch (IOException e) {
-            throw new CommandException(ExitCode.FAILURE, "can't listen on 127.0.0.1:" + localPort + " (" + e.getMessage()
-                    + "): choose another one, " + (localPort + 1) % MAX_PORT + ":" + port + " for example");
+            throw new CommandException(ExitCode.FAILURE,
+                    "can't listen on 127.0.0.1:" + localPort + " (" + e.getMessage()
+                            + "): choose another one, " + (localPort + 1) % MAX_PORT + ":" + port + " for example");
         }
     }
 

@@ -40,7 +40,9 @@ final class LogPrinter {
     private String prefix(LogSource source) {
         String id = source.getTaskId();
         return (style.names ? source.getServiceName() : source.getServiceId()) + '.' + source.getSlot()
-                + (style.taskIds ? '.' + (style.fullIds ? id : id.substring(0, Math.min(SHORT_ID_LENGTH, id.length()))) : "")
+                + (style.taskIds
+                        ? '.' + (style.fullIds ? id : id.substring(0, Math.min(SHORT_ID_LENGTH, id.length())))
+                        : "")
                 + '@' + (style.names ? source.getNodeName() : source.getNodeId())
                 + " ".repeat(Math.max(0, digits(source.getSlots()) - digits(source.getSlot()))) + "    | ";
     }
@@ -56,7 +58,8 @@ final class LogPrinter {
             endLine();
             StringBuilder start = new StringBuilder();
             if (style.timestamps) {
-                start.append(TIMESTAMP_FORMAT.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())))
+                start.append(TIMESTAMP_FORMAT
+                        .format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())))
                         .append(' ');
             }
             start.append(prefixes.getOrDefault(taskId, ""));

@@ -34,7 +34,8 @@ final class FishScript {
                 child.getCommandSpec().usageMessage().description()[0]));
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!option.hidden()) {
-                appendLine(guard, names(option) + (option.arity().max() > 0 && option.type() != boolean.class ? " -r" : ""),
+                appendLine(guard,
+                        names(option) + (option.arity().max() > 0 && option.type() != boolean.class ? " -r" : ""),
                         String.join(" ", option.description()));
             }
         }

@@ -38,11 +38,13 @@ final class ZshScript {
 
     private void add(String function, CommandLine command) {
         Map<CommandLine, String> names = new LinkedHashMap<>();
-        command.getSubcommands().forEach((name, child) -> names.merge(child, name, (first, second) -> first + "|" + second));
+        command.getSubcommands()
+                .forEach((name, child) -> names.merge(child, name, (first, second) -> first + "|" + second));
         script.append(function).append("() {\n");
         if (names.isEmpty()) {
             String synopsis = String.join(" ", command.getCommandSpec().usageMessage().customSynopsis());
-            appendArguments(command.getCommandSpec(), synopsis.contains("FILE") ? List.of("'*:FILE:_files'") : List.of());
+            appendArguments(command.getCommandSpec(),
+                    synopsis.contains("FILE") ? List.of("'*:FILE:_files'") : List.of());
         } else {
             script.append("  local curcontext=$curcontext ret=1\n  local -a state line commands\n");
             appendArguments(command.getCommandSpec(), List.of("'(-)1: :->command'", "'(-)*:: :->rest' && ret=0"));

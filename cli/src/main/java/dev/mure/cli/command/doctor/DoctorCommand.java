@@ -3,9 +3,9 @@ package dev.mure.cli.command.doctor;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
@@ -46,7 +46,8 @@ public final class DoctorCommand implements Command {
         for (String manager : invocation.flags().arguments()) {
             findings.add(HostSystem.checkReachable("manager", parseAddress(manager)));
         }
-        nodes.stream().filter(node -> !node.getSelf()).map(NodeView::getNode).forEach(node -> checkReachability(node, findings));
+        nodes.stream().filter(node -> !node.getSelf()).map(NodeView::getNode)
+                .forEach(node -> checkReachability(node, findings));
         findings.forEach(finding -> print(finding, invocation));
         return findings.stream().allMatch(Diagnosis::isOk) ? ExitCode.OK : ExitCode.FAILURE;
     }
@@ -65,13 +66,15 @@ public final class DoctorCommand implements Command {
         return NodeAddress.parse(manager)
                 .or(() -> NodeAddress.parseHost(manager).map(host -> new NodeAddress(host, GRPC_PORT)))
                 .orElseThrow(
-                        () -> new CliUsageException("invalid value \"" + manager + "\" for MANAGER: expected HOST[:PORT]"));
+                        () -> new CliUsageException(
+                                "invalid value \"" + manager + "\" for MANAGER: expected HOST[:PORT]"));
     }
 
     private static void checkReachability(Node node, List<Diagnosis> findings) {
         for (String address : List.of(node.getManager().getGrpcAddress(), node.getManager().getRaftAddress(),
                 node.getDescription().getTrafficAddress())) {
-            NodeAddress.parse(address).ifPresent(parsed -> findings.add(HostSystem.checkReachable(node.getName(), parsed)));
+            NodeAddress.parse(address)
+                    .ifPresent(parsed -> findings.add(HostSystem.checkReachable(node.getName(), parsed)));
         }
     }
 

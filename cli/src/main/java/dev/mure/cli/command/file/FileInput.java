@@ -3,9 +3,9 @@ package dev.mure.cli.command.file;
 import com.google.protobuf.ByteString;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.PrivateFile;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.CliUsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,7 +27,8 @@ record FileInput(String name, String file) {
                     "missing argument: " + (arguments.isEmpty() ? "NAME" : "FILE, or - for standard input"));
         }
         if (arguments.size() > 2) {
-            throw new CliUsageException("unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
+            throw new CliUsageException(
+                    "unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
         }
         return new FileInput(arguments.getFirst(), arguments.get(1));
     }
@@ -46,8 +47,9 @@ record FileInput(String name, String file) {
         }
         ByteString content = ByteString.copyFrom(bytes);
         if (noun == FileNoun.SECRET && isOneLineWithNewline(content)) {
-            invocation.warn(List.of(sourceName() + " ends with a newline, which is part of the secret: to leave it out, use"
-                    + " printf %s instead of echo"));
+            invocation.warn(
+                    List.of(sourceName() + " ends with a newline, which is part of the secret: to leave it out, use"
+                            + " printf %s instead of echo"));
         }
         return content;
     }

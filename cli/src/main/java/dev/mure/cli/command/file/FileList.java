@@ -42,7 +42,8 @@ record FileList(FileNoun noun) implements Command {
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<FileView> files = new ArrayList<>();
         for (FileView file : response.getFilesList()) {
-            if (matchesPrefix(filters.valuesOf("id"), file.getId()) && matchesPrefix(filters.valuesOf("name"), file.getName())
+            if (matchesPrefix(filters.valuesOf("id"), file.getId())
+                    && matchesPrefix(filters.valuesOf("name"), file.getName())
                     && hasAllLabels(filters.valuesOf("label"), file.getLabelsList())) {
                 files.add(file);
             }

@@ -11,8 +11,8 @@ import dev.mure.cli.progress.ProgressDisplay;
 import dev.mure.cli.progress.ProgressSource;
 import dev.mure.cli.progress.RolloutStoppedException;
 import dev.mure.cli.progress.ServiceFollower;
-import dev.mure.cli.progress.TerminalDisplay;
 import dev.mure.cli.progress.ServiceWatchSource;
+import dev.mure.cli.progress.TerminalDisplay;
 import dev.mure.v1.UpdateServiceResponse;
 
 /** Shows the progress of a service change until it completes, unless {@code --detach} is given. */

@@ -1,10 +1,10 @@
 package dev.mure.cli.command.follow;
 
-import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.BrokenPipeException;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.cli.process.BrokenPipeException;
 import java.util.function.Supplier;
 
 /** Notifies the user that an operation continues in the cluster when the command that follows it exits early. */

@@ -6,9 +6,9 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.connect.Endpoint;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.CliUsageException;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
@@ -45,7 +45,8 @@ public final class ImportCommand implements Command {
         StepWaiter waiter = new StepWaiter(timeout(flags), time, invocation.out());
         SourceSwarm source = new SourceSwarm(engineSocket(flags), time);
         SwarmInventory swarm = source.read();
-        ImportRun run = new ImportRun(invocation, new StepExecutor(source, new TargetCluster(invocation), swarm, waiter));
+        ImportRun run =
+                new ImportRun(invocation, new StepExecutor(source, new TargetCluster(invocation), swarm, waiter));
         return flags.isSet("--back") ? run.rollBack(flags.arguments()) : run.importServices(flags.arguments());
     }
 
@@ -61,7 +62,8 @@ public final class ImportCommand implements Command {
     private static Endpoint.UnixSocket engineSocket(Flags flags) {
         String from = flags.value("--from");
         if (from == null) {
-            throw new CliUsageException("missing flag: --from, on a manager of the swarm usually unix:///var/run/docker.sock");
+            throw new CliUsageException(
+                    "missing flag: --from, on a manager of the swarm usually unix:///var/run/docker.sock");
         }
         if (!from.startsWith(UNIX_SCHEME) || from.equals(UNIX_SCHEME) || from.indexOf('\0') >= 0) {
             throw Flags.invalid("--from", from, "unix://PATH, the engine's socket on a manager of the swarm");

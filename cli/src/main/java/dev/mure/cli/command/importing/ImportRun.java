@@ -1,12 +1,12 @@
 package dev.mure.cli.command.importing;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.importing.plan.PlanFindings;
 import dev.mure.cli.command.importing.plan.ImportPlan;
-import dev.mure.cli.command.importing.plan.ServiceMove;
-import dev.mure.cli.command.importing.plan.MureInventory;
-import dev.mure.cli.command.importing.plan.ReverseImportPlan;
 import dev.mure.cli.command.importing.plan.ImportStep;
+import dev.mure.cli.command.importing.plan.MureInventory;
+import dev.mure.cli.command.importing.plan.PlanFindings;
+import dev.mure.cli.command.importing.plan.ReverseImportPlan;
+import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.command.service.ImageFlags;
 import dev.mure.cli.process.CommandException;
@@ -49,7 +49,8 @@ final class ImportRun {
         List<String> rollingBack = ReverseImportPlan.unfinishedRollbacks(swarm, requested);
         if (!rollingBack.isEmpty()) {
             invocation.warn(
-                    List.of("the way back of " + String.join(", ", rollingBack) + " was cut off: this run only ends it"));
+                    List.of("the way back of " + String.join(", ", rollingBack)
+                            + " was cut off: this run only ends it"));
             ExitCode exitCode = rollBack(rollingBack);
             return planOnly ? exitCode : ExitCode.ROLLED_BACK;
         }
@@ -93,8 +94,9 @@ final class ImportRun {
                                 .ifPresent(login -> logins.put(registry, login));
                     }
                     if (!logins.containsKey(registry)) {
-                        plan.findings().addNote("nodes get no login for " + registry + "; if images there are private: '"
-                                + RegistryName.loginCommand(registry) + "', and --with-registry-auth");
+                        plan.findings()
+                                .addNote("nodes get no login for " + registry + "; if images there are private: '"
+                                        + RegistryName.loginCommand(registry) + "', and --with-registry-auth");
                     }
                 });
         return logins;
@@ -144,7 +146,8 @@ final class ImportRun {
             executor.moveToSwarm(moves);
         } catch (CommandException e) {
             throw new CommandException(ExitCode.ROLLBACK_FAILED,
-                    e.getMessage() + "; the way back goes on with: " + swarm.rollbackCommand(moves.getFirst().service()));
+                    e.getMessage() + "; the way back goes on with: "
+                            + swarm.rollbackCommand(moves.getFirst().service()));
         }
     }
 }

@@ -6,12 +6,12 @@ import dev.mure.cli.connect.EngineClient;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
-import dev.mure.docker.swarm.SwarmResponses;
-import dev.mure.docker.swarm.SwarmResponses.Reader;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmNode;
+import dev.mure.docker.swarm.SwarmResponses;
+import dev.mure.docker.swarm.SwarmResponses.Reader;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
 import dev.mure.docker.swarm.UnreadableService;
@@ -60,7 +60,8 @@ final class SourceSwarm {
         requireManager();
         List<UnreadableService> unreadable = new ArrayList<>();
         List<SwarmService> services =
-                getList("/services", json -> parseService(json, unreadable)).stream().flatMap(Optional::stream).toList();
+                getList("/services", json -> parseService(json, unreadable)).stream().flatMap(Optional::stream)
+                        .toList();
         Map<String, SwarmNetwork> networks = new HashMap<>();
         // Fetch networks individually: the list contains the engine's local "host" network instead of the one that
         // services reference.
@@ -70,7 +71,8 @@ final class SourceSwarm {
                 .forEach(target -> networks.computeIfAbsent(target,
                         id -> getObject("/networks/" + urlEncode(id), SwarmNetwork::of)));
         return new SwarmInventory(engine.toString(), getList("/nodes", SwarmNode::of), services,
-                getList("/tasks", SwarmTask::of).stream().collect(Collectors.groupingBy(SwarmTask::serviceId)), networks,
+                getList("/tasks", SwarmTask::of).stream().collect(Collectors.groupingBy(SwarmTask::serviceId)),
+                networks,
                 listFiles("/configs"), listFiles("/secrets"), List.copyOf(unreadable));
     }
 
@@ -133,7 +135,8 @@ final class SourceSwarm {
         String _ = withRetries(() -> {
             SwarmService current = refresh(service);
             return change.apply(current)
-                    .map(spec -> send("POST", "/services/" + urlEncode(current.id()) + "/update?version=" + current.version(),
+                    .map(spec -> send("POST",
+                            "/services/" + urlEncode(current.id()) + "/update?version=" + current.version(),
                             spec))
                     .orElse(new EngineClient.Answer(OK, ""));
         });
@@ -173,7 +176,8 @@ final class SourceSwarm {
     private static String errorMessage(EngineClient.Answer response) {
         String status = "HTTP status " + response.status();
         try {
-            return SwarmResponses.parseObject(response.body(), error -> error.has("message") ? error.string("message") : status);
+            return SwarmResponses.parseObject(response.body(),
+                    error -> error.has("message") ? error.string("message") : status);
         } catch (InvalidFieldException e) {
             return status;
         }

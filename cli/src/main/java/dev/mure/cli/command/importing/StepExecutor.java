@@ -1,8 +1,8 @@
 package dev.mure.cli.command.importing;
 
-import dev.mure.cli.command.importing.plan.ServiceMove;
-import dev.mure.cli.command.importing.plan.PlacementRestorer;
 import dev.mure.cli.command.importing.plan.ImportStep;
+import dev.mure.cli.command.importing.plan.PlacementRestorer;
+import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.ExitCode;
@@ -44,7 +44,8 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
         List<ServiceMove> active = moves.stream().filter(move -> !move.finished()).toList();
         active.forEach(move -> source.update(move.service(), current -> parkedSpec(move, current)));
         waiter.withStopGracePeriod(moves).await(() -> active.stream().map(ServiceMove::service)
-                .filter(service -> source.tasksOf(service).stream().anyMatch(task -> task.isAlive() || task.shouldRun()))
+                .filter(service -> source.tasksOf(service).stream()
+                        .anyMatch(task -> task.isAlive() || task.shouldRun()))
                 .findFirst().map(service -> service.name() + ": its tasks in the swarm have not ended"));
 
         waiter.report("starting in Mure");
@@ -58,7 +59,8 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
     private void prepare(ImportStep step, Map<String, RegistryLogin> logins) {
         if (!step.inProgress()) {
             target.remove(step.moves());
-            waiter.await(() -> target.importsOf(step.moves()).stream().findFirst().map(StepExecutor::stillStoppingReason));
+            waiter.await(
+                    () -> target.importsOf(step.moves()).stream().findFirst().map(StepExecutor::stillStoppingReason));
         }
         try {
             target.create(step, logins);
@@ -92,7 +94,8 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
         }
         List<String> nodes = source.tasksOf(current).stream().filter(SwarmTask::shouldRun)
                 .sorted(Comparator.comparingLong(SwarmTask::slot)).map(SwarmTask::nodeId).toList();
-        boolean relocated = current.spec().hasReplicated() && swarm.isBoundToNodes(current) && !nodes.equals(move.nodeIds());
+        boolean relocated =
+                current.spec().hasReplicated() && swarm.isBoundToNodes(current) && !nodes.equals(move.nodeIds());
         if (relocated || !current.spec().equals(move.service().spec())) {
             throw new StepFailedException(current.name() + ": has changed in the swarm since it was planned");
         }
@@ -132,7 +135,8 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
                 target.removeNetworks(swarm.overlaysOf(ServiceMove.services(moves)));
             }
             // A service whose tasks do not terminate must not keep the others from serving again.
-            List<String> pendingReasons = new ArrayList<>(remaining.stream().map(StepExecutor::stillStoppingReason).toList());
+            List<String> pendingReasons =
+                    new ArrayList<>(remaining.stream().map(StepExecutor::stillStoppingReason).toList());
             for (SwarmService service : ServiceMove.services(moves)) {
                 if (remaining.stream().noneMatch(view -> view.getArrival().getSwarmServiceId().equals(service.id()))) {
                     source.update(service, current -> restorePlacement(current, pendingReasons));

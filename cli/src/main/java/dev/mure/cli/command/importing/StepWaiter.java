@@ -1,8 +1,8 @@
 package dev.mure.cli.command.importing;
 
 import dev.mure.cli.command.importing.plan.ServiceMove;
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.BrokenPipeException;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.node.Deadline;
 import dev.mure.node.template.GoDuration;
@@ -46,7 +46,8 @@ record StepWaiter(Duration timeout, TimeSource time, PrintStream out) {
         String lastReported = "";
         for (Optional<String> reason = pendingReason.get(); reason.isPresent(); reason = pendingReason.get()) {
             if (deadline.isExpired()) {
-                throw new StepFailedException(reason.get() + " (after " + GoDuration.format(timeout) + "; --timeout gives more time)");
+                throw new StepFailedException(
+                        reason.get() + " (after " + GoDuration.format(timeout) + "; --timeout gives more time)");
             }
             if (nextReport.isExpired() && !reason.get().equals(lastReported)) {
                 lastReported = reason.get();

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.importing.plan.ImportDependencies;
 import dev.mure.cli.command.importing.plan.ImportPlan;
-import dev.mure.cli.command.importing.plan.ServiceMove;
-import dev.mure.cli.command.importing.plan.MureInventory;
 import dev.mure.cli.command.importing.plan.ImportStep;
+import dev.mure.cli.command.importing.plan.MureInventory;
+import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
@@ -113,7 +113,8 @@ final class TargetCluster {
     /** Dry-runs the plan on the managers and adds their rejections and warnings to its findings. */
     void dryRun(ImportPlan plan) {
         for (ImportStep step : plan.steps()) {
-            PlanImportResponse response = client.call(step.dryRunRequest(plan.labelUpdates()), PlanImportResponse.getDefaultInstance());
+            PlanImportResponse response =
+                    client.call(step.dryRunRequest(plan.labelUpdates()), PlanImportResponse.getDefaultInstance());
             response.getRefusalsList().forEach(plan.findings()::addError);
             response.getWarningsList().forEach(plan.findings()::addNote);
         }
@@ -130,7 +131,8 @@ final class TargetCluster {
      */
     void create(ImportStep step, Map<String, RegistryLogin> logins) {
         for (CreateNetworkRequest network : step.networks()) {
-            client.call(network.toBuilder().setRequest(newRequestId()).build(), CreateNetworkResponse.getDefaultInstance());
+            client.call(network.toBuilder().setRequest(newRequestId()).build(),
+                    CreateNetworkResponse.getDefaultInstance());
         }
         for (CreateFileRequest config : step.configs()) {
             client.call(config.toBuilder().setRequest(newRequestId()).build(), CreateFileResponse.getDefaultInstance());
@@ -148,7 +150,8 @@ final class TargetCluster {
 
     void advance(List<ServiceMove> moves, Arrival.Phase phase) {
         client.call(
-                AdvanceImportRequest.newBuilder().addAllServiceIds(idsOf(moves)).setRequest(newRequestId()).setPhase(phase)
+                AdvanceImportRequest.newBuilder().addAllServiceIds(idsOf(moves)).setRequest(newRequestId())
+                        .setPhase(phase)
                         .build(),
                 AdvanceImportResponse.getDefaultInstance());
     }
@@ -180,7 +183,8 @@ final class TargetCluster {
 
     private void remove(NamedObject network) {
         try {
-            client.call(RemoveNetworkRequest.newBuilder().setRequest(newRequestId()).setNetwork(network.getId()).build(),
+            client.call(
+                    RemoveNetworkRequest.newBuilder().setRequest(newRequestId()).setNetwork(network.getId()).build(),
                     RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
         } catch (ControlException e) {
             // Only warn: services that currently run nowhere must not wait for this.

@@ -3,16 +3,16 @@ package dev.mure.cli.command.lab;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mure.cli.command.Command;
+import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.command.lab.daemon.LabDaemon;
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.LabFailure;
@@ -62,7 +62,8 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
                     ExitCode.FAILURE, "the demo starts managers and agents: start it with the launcher bin/mure"));
             NamedLab lab = new NamedLab("demo-" + ProcessHandle.current().pid(), false,
                     environment.nested(environment.screen()));
-            LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), LabStart.DEFAULT_COUNT, LabStart.DEFAULT_COUNT, distribution);
+            LabDaemon.Setup setup =
+                    new LabDaemon.Setup(lab.name(), LabStart.DEFAULT_COUNT, LabStart.DEFAULT_COUNT, distribution);
             print(lab, "Three managers and three agents are started, each a process of its own.");
             if (flags.isSet("--keep")) {
                 runAndKeepLab(setup, lab, text, environment.interrupts());
@@ -101,7 +102,8 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
             lab.print(lab.send(List.of(LabDaemon.WELCOME)));
             runScript(lab, script);
         } catch (CommandException e) {
-            throw new CommandException(ExitCode.FAILURE, e.getMessage() + "; the lab goes on until '" + stopCommand + "'");
+            throw new CommandException(ExitCode.FAILURE,
+                    e.getMessage() + "; the lab goes on until '" + stopCommand + "'");
         }
         print(lab, """
                 The lab goes on. To talk to it, and to break it:

@@ -1,8 +1,8 @@
 package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.CommandDispatcher;
+import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.lab.fault.FaultAction;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.CommandDispatcher;
+import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 

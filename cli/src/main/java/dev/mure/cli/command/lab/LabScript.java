@@ -97,7 +97,8 @@ record LabScript(List<Step> steps) {
             throw new CliUsageException(time + " is before the line above: times count from the script's beginning,"
                     + " or with a + from that line");
         }
-        return new Step(location, notBefore, relative ? parseTime(time.substring(1)) : Duration.ZERO, text, parseAction(text));
+        return new Step(location, notBefore, relative ? parseTime(time.substring(1)) : Duration.ZERO, text,
+                parseAction(text));
     }
 
     private static Action parseAction(String text) {

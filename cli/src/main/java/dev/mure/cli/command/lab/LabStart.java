@@ -44,8 +44,9 @@ final class LabStart implements Command {
         NamedLab lab = NamedLab.of(invocation);
         int managers = parseCount(flags, "--managers", 1, Lab.MOST_MANAGERS);
         int agents = parseCount(flags, "--agents", 0, Lab.MOST_AGENTS);
-        Distribution distribution = Distribution.ofThisProcess().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
-                "a lab has managers and agents: start it with the launcher bin/mure"));
+        Distribution distribution =
+                Distribution.ofThisProcess().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
+                        "a lab has managers and agents: start it with the launcher bin/mure"));
         LabDaemon.Setup setup = new LabDaemon.Setup(lab.name(), managers, agents, distribution);
         InterruptHooks interrupts = invocation.environment().interrupts();
         try {

@@ -2,8 +2,8 @@ package dev.mure.cli.command.lab;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.lab.daemon.LabResponse;
 import dev.mure.cli.command.lab.daemon.LabDaemon;
+import dev.mure.cli.command.lab.daemon.LabResponse;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;

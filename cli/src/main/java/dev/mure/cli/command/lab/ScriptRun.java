@@ -6,8 +6,8 @@ import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.command.lab.LabScript.Action;
 import dev.mure.cli.command.lab.LabScript.Step;
 import dev.mure.cli.command.lab.daemon.LabDaemon;
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
@@ -53,9 +53,11 @@ final class ScriptRun {
      */
     private static CliEnvironment environmentIn(NamedLab lab) {
         CliEnvironment base =
-                lab.environment().withVariable("MURE_HOST", lab.send(List.of(LabDaemon.HOSTS)).text()).withVariable("MURE_CONTEXT", "");
+                lab.environment().withVariable("MURE_HOST", lab.send(List.of(LabDaemon.HOSTS)).text())
+                        .withVariable("MURE_CONTEXT", "");
         return lab.json()
-                ? new CliEnvironment(base.in(), base.err(), base.err(), base.variables(), base.time(), base.ids(), Screen.NONE,
+                ? new CliEnvironment(base.in(), base.err(), base.err(), base.variables(), base.time(), base.ids(),
+                        Screen.NONE,
                         base.interrupts())
                 : base;
     }

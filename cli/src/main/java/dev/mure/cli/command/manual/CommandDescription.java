@@ -71,7 +71,8 @@ record CommandDescription(CommandLine commandLine) {
     }
 
     List<CommandDescription> subcommands() {
-        return new LinkedHashSet<>(commandLine.getSubcommands().values()).stream().map(CommandDescription::new).toList();
+        return new LinkedHashSet<>(commandLine.getSubcommands().values()).stream().map(CommandDescription::new)
+                .toList();
     }
 
     /** Returns all subcommands recursively, each before its own subcommands. */

@@ -26,8 +26,9 @@ final class EnvironmentReference {
                     new Entry("COMPOSE_PROFILES", "Profiles of compose files, with commas between, where no --profile"
                             + " is given.")),
             new Glossary("Managers and agents", "Variable",
-                    new Entry("MURE_DATA_DIR", "The data directory; commands look for the manager's socket there. Default:"
-                            + " /var/lib/mure for root, else $XDG_DATA_HOME/mure, else ~/.local/share/mure."),
+                    new Entry("MURE_DATA_DIR",
+                            "The data directory; commands look for the manager's socket there. Default:"
+                                    + " /var/lib/mure for root, else $XDG_DATA_HOME/mure, else ~/.local/share/mure."),
                     new Entry("MURE_JOIN_TOKEN",
                             "Join token, also for 'mure swarm join'. Unlike --token it does not show"
                                     + " in the list of processes."),

@@ -35,7 +35,8 @@ record FlagDescription(List<String> names, String label, String defaultValue, St
         for (Pattern pattern : DEFAULT_PATTERNS) {
             Matcher matcher = pattern.matcher(help);
             if (matcher.find()) {
-                return new FlagDescription(names, label, matcher.group(1), matcher.replaceFirst(matcher.groupCount() > 1 ? "$2" : ""));
+                return new FlagDescription(names, label, matcher.group(1),
+                        matcher.replaceFirst(matcher.groupCount() > 1 ? "$2" : ""));
             }
         }
         return new FlagDescription(names, label, required ? "must be given" : "", help);

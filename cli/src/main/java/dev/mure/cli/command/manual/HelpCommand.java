@@ -1,13 +1,13 @@
 package dev.mure.cli.command.manual;
 
 import dev.mure.cli.command.Command;
+import dev.mure.cli.command.CommandDispatcher;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.command.CommandDispatcher;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Installation;
 import dev.mure.cli.process.Screen;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.NameSuggestion;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +74,8 @@ public final class HelpCommand implements Command {
     }
 
     private CliUsageException unknownTopic(String topic, HelpTopics topics) {
-        String suggestion = NameSuggestion.of(topic, Stream.concat(commands.stream(), topics.names().stream()).toList());
+        String suggestion =
+                NameSuggestion.of(topic, Stream.concat(commands.stream(), topics.names().stream()).toList());
         return new CliUsageException("unknown command or topic '" + topic + "'"
                 + (suggestion == null ? "" : " (did you mean '" + suggestion + "'?)")
                 + (topics.names().isEmpty()

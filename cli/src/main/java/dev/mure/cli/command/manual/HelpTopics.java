@@ -72,7 +72,8 @@ final class HelpTopics {
         int anchor = link.indexOf('#');
         Path file = Objects.requireNonNull(pages.get(from), from)
                 .resolveSibling(anchor < 0 ? link : link.substring(0, anchor)).normalize();
-        boolean isCommandPage = file.endsWith("reference/" + nameOf(file) + EXTENSION) && !nameOf(file).equals("README");
+        boolean isCommandPage =
+                file.endsWith("reference/" + nameOf(file) + EXTENSION) && !nameOf(file).equals("README");
         return pages.containsValue(file) || isCommandPage ? "mure help " + nameOf(file) : file.toString();
     }
 

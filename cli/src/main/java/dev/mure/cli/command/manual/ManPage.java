@@ -66,7 +66,8 @@ public final class ManPage {
                 appendParagraphs(List.of(heading + ":"));
             }
             flags.forEach(flag -> appendTerm(String.join(", ", flag.names()), flag.label(),
-                    flag.description() + (flag.defaultValue().isEmpty() ? "" : " Default: " + flag.defaultValue() + ".")));
+                    flag.description()
+                            + (flag.defaultValue().isEmpty() ? "" : " Default: " + flag.defaultValue() + ".")));
         });
         appendParagraphs(command.footer());
     }

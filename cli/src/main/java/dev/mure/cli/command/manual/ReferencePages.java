@@ -34,11 +34,14 @@ final class ReferencePages {
         pages.put("README.md", new ReferencePages("Reference").renderIndex(root));
         root.subcommands().forEach(command -> pages.put(command.simpleName() + ".md",
                 new ReferencePages(command.name()).renderCommands(command)));
-        pages.put("exit-codes.md", new ReferencePages("Exit codes").renderGlossaries(EnvironmentReference.exitCodes(root),
+        pages.put("exit-codes.md", new ReferencePages("Exit codes").renderGlossaries(
+                EnvironmentReference.exitCodes(root),
                 "Scripts can rest on these numbers. 'mure exec' ends with the code of the command that it ran."));
-        pages.put("variables.md", new ReferencePages("Environment variables").renderGlossaries(EnvironmentReference.VARIABLES,
-                "What Mure's own programs read. A flag goes before a variable."));
-        pages.put("files.md", new ReferencePages("Files, sockets and ports").renderGlossaries(EnvironmentReference.FILES_AND_PORTS,
+        pages.put("variables.md",
+                new ReferencePages("Environment variables").renderGlossaries(EnvironmentReference.VARIABLES,
+                        "What Mure's own programs read. A flag goes before a variable."));
+        pages.put("files.md", new ReferencePages("Files, sockets and ports").renderGlossaries(
+                EnvironmentReference.FILES_AND_PORTS,
                 "As the packages have them. The services log to the journal: 'journalctl -u mure-manager -u mure-agent'."));
         return pages;
     }
@@ -91,8 +94,9 @@ final class ReferencePages {
      */
     private void appendCommandTable(List<CommandDescription> commands, String link) {
         appendHeader("Command", "What it does");
-        commands.forEach(command -> appendRow("[`" + command.name() + "`](" + link.replace("%s", command.simpleName()) + ")",
-                toMarkdown(command.summary())));
+        commands.forEach(
+                command -> appendRow("[`" + command.name() + "`](" + link.replace("%s", command.simpleName()) + ")",
+                        toMarkdown(command.summary())));
     }
 
     private void appendFlags(CommandDescription command) {
@@ -101,7 +105,8 @@ final class ReferencePages {
                 page.append("\n**").append(heading).append("**\n");
             }
             appendHeader("Flag", "Default", "Meaning");
-            flags.forEach(flag -> appendRow("`" + flag.usage() + "`", toMarkdown(flag.defaultValue()), toMarkdown(flag.description())));
+            flags.forEach(flag -> appendRow("`" + flag.usage() + "`", toMarkdown(flag.defaultValue()),
+                    toMarkdown(flag.description())));
         });
     }
 

@@ -3,11 +3,11 @@ package dev.mure.cli.command.network;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
-import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
 import dev.mure.v1.Network;
@@ -23,7 +23,8 @@ final class NetworkCreate implements Command {
             new UnsupportedFlag("--ipv4", false, List.of("true"), "networks have IPv4 addresses only"),
             new UnsupportedFlag("--ipv6", false, List.of("false"), "networks have IPv4 addresses only"),
             new UnsupportedFlag("--ingress", false, List.of("false"), "published ports need no network"),
-            new UnsupportedFlag("--config-only", false, List.of("false"), "all settings are those of the network itself"),
+            new UnsupportedFlag("--config-only", false, List.of("false"),
+                    "all settings are those of the network itself"),
             new UnsupportedFlag("--config-from", true, List.of(""), "all settings are those of the network itself"),
             new UnsupportedFlag("--gateway", true, List.of(), IPAM_REASON),
             new UnsupportedFlag("--ip-range", true, List.of(), IPAM_REASON),

@@ -29,8 +29,9 @@ final class NetworkList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads
-                .declare(FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List the networks of the cluster."),
-                        String.join(", ", FILTERS)))
+                .declare(
+                        FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List the networks of the cluster."),
+                                String.join(", ", FILTERS)))
                 .flag("--no-trunc", "Print whole ids.")
                 .aliases("list")
                 .build();

@@ -78,7 +78,8 @@ final class DrainFollower {
                 lastProgressNanos = now();
             }
             long stalledNanos = now() - lastProgressNanos;
-            List<String> reasons = remaining > 0 && stalledNanos >= EXPLAIN_AFTER.toNanos() ? blockingReasons() : List.of();
+            List<String> reasons =
+                    remaining > 0 && stalledNanos >= EXPLAIN_AFTER.toNanos() ? blockingReasons() : List.of();
             show("overall progress: " + (total - remaining) + " out of " + total + " tasks have left", reasons);
             if (remaining == 0) {
                 return ExitCode.OK;

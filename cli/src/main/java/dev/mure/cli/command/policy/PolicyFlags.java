@@ -64,7 +64,8 @@ public enum PolicyFlags {
                                 + defaultNote("pause"),
                         path + "failure_action", this::parseFailureAction),
                 flag("max-failure-ratio", "RATIO",
-                        "Share of tasks, 0 to 1, that may fail in " + subject + " before that is done." + defaultNote("0")),
+                        "Share of tasks, 0 to 1, that may fail in " + subject + " before that is done."
+                                + defaultNote("0")),
                 flag("min-healthy", "DURATION",
                         "A new task is good when it has been running, and healthy, for so long." + defaultNote("0s")),
                 flag("start-deadline", "DURATION",

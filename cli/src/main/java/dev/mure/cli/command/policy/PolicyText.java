@@ -35,7 +35,8 @@ public final class PolicyText {
         text.append("\n ").append(pad(orderPrefix + " order:")).append(DockerText.of(policy.getOrder()));
         appendUnlessDefault(text, "Min healthy:", DockerText.of(policy.getMinHealthy()), Duration.ZERO);
         appendUnlessDefault(text, "Start deadline:", DockerText.of(policy.getStartDeadline()), DEFAULT_START_DEADLINE);
-        appendUnlessDefault(text, "Progress deadline:", DockerText.of(policy.getProgressDeadline()), DEFAULT_PROGRESS_DEADLINE);
+        appendUnlessDefault(text, "Progress deadline:", DockerText.of(policy.getProgressDeadline()),
+                DEFAULT_PROGRESS_DEADLINE);
         if (policy.hasCanary()) {
             text.append("\n ").append(pad("Canary:")).append(ShareText.format(policy.getCanary()));
         }

@@ -129,7 +129,8 @@ final class PrettyRollout {
         boolean any = false;
         for (SlotProgress slot : rollout.getSlotsList()) {
             if (slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0) {
-                table.row("  " + view.getServiceName() + "." + slot.getSlot(), describeTask(slot.getSlot()), describeSlot(slot));
+                table.row("  " + view.getServiceName() + "." + slot.getSlot(), describeTask(slot.getSlot()),
+                        describeSlot(slot));
                 any = true;
             }
         }

@@ -37,7 +37,8 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
     }
 
     static Command resume() {
-        return new RolloutControlCommand("Go on with a paused rollout, up to its next stage.", "Failures are counted anew.",
+        return new RolloutControlCommand("Go on with a paused rollout, up to its next stage.",
+                "Failures are counted anew.",
                 ControlRolloutRequest.newBuilder().setResume(ResumeRollout.getDefaultInstance()).build(), "resumed");
     }
 
@@ -70,7 +71,8 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
      * @param action the request, with only its action set
      * @param confirmation the text printed after the service name
      */
-    static ExitCode sendAndConfirm(Invocation invocation, String service, ControlRolloutRequest.Builder action, String confirmation) {
+    static ExitCode sendAndConfirm(Invocation invocation, String service, ControlRolloutRequest.Builder action,
+            String confirmation) {
         send(invocation, service, action);
         invocation.out().append(service).append(' ').append(confirmation).append('\n');
         return ExitCode.OK;

@@ -5,8 +5,8 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.policy.PolicyFlags;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ControlRolloutRequest;
 import picocli.CommandLine.Model.CommandSpec;
 

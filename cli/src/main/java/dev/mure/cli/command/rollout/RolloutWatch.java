@@ -26,6 +26,7 @@ final class RolloutWatch implements Command {
         Rollout rollout = latest.view().getRollout();
         invocation.out().append(service + ": revision " + rollout.getFromRevision() + " -> "
                 + rollout.getToRevision() + "\n");
-        return ChangeFollower.follow(invocation, service, rollout.getServiceId(), latest.index(), new ConvergenceGoal.RolloutFinished());
+        return ChangeFollower.follow(invocation, service, rollout.getServiceId(), latest.index(),
+                new ConvergenceGoal.RolloutFinished());
     }
 }

@@ -2,8 +2,8 @@ package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.registry.DockerLogins;
 import dev.mure.node.registry.RegistryName;
@@ -24,7 +24,8 @@ public final class ImageFlags {
 
     public static FlagSpecs declare(FlagSpecs specs) {
         return specs
-                .flag(WITH_REGISTRY_AUTH, "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
+                .flag(WITH_REGISTRY_AUTH,
+                        "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
                 .flag(NO_RESOLVE_IMAGE, "Don't look up which image exactly the tag means now, nor check its platform.");
     }
 

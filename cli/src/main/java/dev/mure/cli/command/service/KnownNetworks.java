@@ -45,7 +45,8 @@ record KnownNetworks(List<NetworkView> networks) {
     ServiceSpec withNames(ServiceSpec spec, Flags flags) {
         List<String> removed = flags.values(REMOVE_FLAG);
         return mapTargets(spec, target -> find(target)
-                .map(network -> removed.stream().filter(reference -> find(reference).equals(Optional.of(network))).findFirst()
+                .map(network -> removed.stream().filter(reference -> find(reference).equals(Optional.of(network)))
+                        .findFirst()
                         .orElse(network.getName()))
                 .orElse(target));
     }

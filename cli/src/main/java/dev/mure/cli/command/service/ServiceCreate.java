@@ -8,8 +8,8 @@ import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.connect.Code;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.connect.ControlException;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.docker.RandomName;
 import dev.mure.v1.CreateServiceRequest;
@@ -51,7 +51,8 @@ final class ServiceCreate implements Command {
         CreateServiceResponse created = create(invocation, flags.value("--name"));
         invocation.warn(created.getWarningsList());
         invocation.out().append(created.getId()).append('\n');
-        return ChangeFollower.follow(invocation, created.getId(), created.getId(), created.getIndex(), new ConvergenceGoal.Stable());
+        return ChangeFollower.follow(invocation, created.getId(), created.getId(), created.getIndex(),
+                new ConvergenceGoal.Stable());
     }
 
     private static CreateServiceResponse create(Invocation invocation, @Nullable String name) {

@@ -100,7 +100,8 @@ final class ServiceUpdater {
         RESUME
     }
 
-    private static UpdateResult update(Invocation invocation, String service, Change change, long ifRevision, PauseHandling pauseHandling) {
+    private static UpdateResult update(Invocation invocation, String service, Change change, long ifRevision,
+            PauseHandling pauseHandling) {
         TimeSource time = invocation.environment().time();
         Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
         for (int attempt = 0;; attempt++) {
@@ -110,7 +111,8 @@ final class ServiceUpdater {
                         .setId(prepared.before().getId()).setEffect(UpdateServiceResponse.Effect.UNCHANGED)
                         .setRevision(prepared.before().getRevision()).setIndex(prepared.index()).build());
             }
-            boolean keepPaused = pauseHandling == PauseHandling.KEEP_PAUSED && Convergence.isPaused(prepared.before()) && !prepared.fixesPauseCause();
+            boolean keepPaused = pauseHandling == PauseHandling.KEEP_PAUSED && Convergence.isPaused(prepared.before())
+                    && !prepared.fixesPauseCause();
             try {
                 return new UpdateResult(prepared.before(), true, invocation.client()
                         .call(prepared.request().toBuilder().setKeepPaused(keepPaused).build(),

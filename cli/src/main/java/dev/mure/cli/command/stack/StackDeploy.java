@@ -60,7 +60,8 @@ final class StackDeploy implements Command {
                 .aliases("up")
                 .flag("--plan", "Change nothing: say what is new, changed, unchanged and gone, and why.")
                 .flag("--prune", "Remove services that are in no file any more. Those of inactive profiles stay.")
-                .value(RESOLVE_IMAGE, "WHEN", "Look up in the registry what tags mean: always (default), changed or never.");
+                .value(RESOLVE_IMAGE, "WHEN",
+                        "Look up in the registry what tags mean: always (default), changed or never.");
         return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(specs)))
                 .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
                 .build();
@@ -137,6 +138,7 @@ final class StackDeploy implements Command {
             invocation.out().append("Stack " + name + " is up to date\n");
             return ExitCode.OK;
         }
-        return new StackFollower(invocation, name).followDeployment(response.getRolloutIndex(), response.getWarningsList());
+        return new StackFollower(invocation, name).followDeployment(response.getRolloutIndex(),
+                response.getWarningsList());
     }
 }

@@ -19,7 +19,8 @@ final class StackList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads
-                .declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "List stacks."), "Print only names."))
+                .declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "List stacks."),
+                        "Print only names."))
                 .aliases("list")
                 .build();
     }

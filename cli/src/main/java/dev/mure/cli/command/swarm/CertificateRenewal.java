@@ -38,7 +38,8 @@ final class CertificateRenewal {
      * @param path the file or directory that {@code --output} or {@code --docker} wrote
      */
     static ExitCode run(Invocation invocation, Path path) {
-        Optional<DockerCertDirectory> docker = Optional.of(path).filter(Files::isDirectory).map(DockerCertDirectory::new);
+        Optional<DockerCertDirectory> docker =
+                Optional.of(path).filter(Files::isDirectory).map(DockerCertDirectory::new);
         try {
             ClientCredentials credentials = docker.isPresent() ? docker.get().read() : ClientCredentials.read(path);
             X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, credentials.certificate()).getFirst());
@@ -55,7 +56,8 @@ final class CertificateRenewal {
             boolean extended = expiry.isAfter(old.getNotAfter().toInstant().plus(EXPIRY_TOLERANCE));
             if (extended) {
                 DurableFile.replaceContent(file,
-                        Pem.block(Pem.CERTIFICATE, renewed) + (docker.isPresent() ? "" : credentials.ca() + credentials.key()));
+                        Pem.block(Pem.CERTIFICATE, renewed)
+                                + (docker.isPresent() ? "" : credentials.ca() + credentials.key()));
             }
             if (!invocation.flags().isSet("--quiet")) {
                 invocation.out().append(path + (extended ? " was renewed" : " needs no renewal yet")

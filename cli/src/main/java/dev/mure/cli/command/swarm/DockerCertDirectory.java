@@ -42,8 +42,9 @@ record DockerCertDirectory(Path path) {
                 }
             }
         } catch (FileAlreadyExistsException e) {
-            throw new CommandException(ExitCode.FAILURE, path + " has files of another certificate or is none: name a new"
-                    + " directory");
+            throw new CommandException(ExitCode.FAILURE,
+                    path + " has files of another certificate or is none: name a new"
+                            + " directory");
         } catch (IOException e) {
             throw new CommandException(ExitCode.FAILURE, "can't make " + path + ": " + PrivateFile.reason(e));
         }

@@ -153,7 +153,8 @@ final class NodeServices {
             deleteSettings();
         } catch (IOException e) {
             throw failure(
-                    "the node left, but its services are still enabled: run 'systemctl disable --now " + AGENT_UNIT + " "
+                    "the node left, but its services are still enabled: run 'systemctl disable --now " + AGENT_UNIT
+                            + " "
                             + MANAGER_UNIT + "'");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -190,7 +191,8 @@ final class NodeServices {
                 .filter(line -> line.startsWith("mure "))
                 .reduce((_, last) -> last)
                 .map(line -> line.substring(line.indexOf(": ") + 2))
-                .orElseGet(() -> systemctlOutput.strip().replaceAll("(?m)^Created symlink.*\\R", "").replace('\n', ' '));
+                .orElseGet(
+                        () -> systemctlOutput.strip().replaceAll("(?m)^Created symlink.*\\R", "").replace('\n', ' '));
     }
 
     private static void requireSuccess(ProcessRunner.Result result, String problem) {

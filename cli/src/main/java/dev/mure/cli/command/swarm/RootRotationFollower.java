@@ -2,8 +2,8 @@ package dev.mure.cli.command.swarm;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
-import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.RedrawnLines;
 import dev.mure.v1.GetRootRequest;

@@ -9,11 +9,11 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.connect.MessageStream;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.node.Deadline;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
@@ -120,7 +120,8 @@ final class SwarmBackup implements Command {
                 }
                 if (deadline.isExpired()) {
                     throw new CommandException(ExitCode.UNREACHABLE, "no manager at " + invocation.client().addresses()
-                            + " gave the whole state within " + RETRY_TIMEOUT.toSeconds() + " seconds: " + e.getMessage());
+                            + " gave the whole state within " + RETRY_TIMEOUT.toSeconds() + " seconds: "
+                            + e.getMessage());
                 }
                 time.sleep(RETRY_DELAY);
             }
@@ -142,7 +143,8 @@ final class SwarmBackup implements Command {
         BackupWriter writer =
                 FileOperation.write(file, () -> BackupWriter.create(file, first.getHeader(), passphrase, random));
         try (InterruptHooks.Registration _ = interrupts.register(() -> FileOperation.close(writer))) {
-            for (BackUpClusterResponse part = stream.next(IDLE_TIMEOUT); part != null; part = stream.next(IDLE_TIMEOUT)) {
+            for (BackUpClusterResponse part = stream.next(IDLE_TIMEOUT); part != null; part =
+                    stream.next(IDLE_TIMEOUT)) {
                 BackUpClusterResponse next = part;
                 FileOperation.write(file, () -> {
                     writer.write(next.getContent());

@@ -8,8 +8,8 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.context.PrivateKeys;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
 import dev.mure.node.TextFile;
 import dev.mure.v1.GetRootRequest;
@@ -98,14 +98,16 @@ final class SwarmCa implements Command {
         return request.build();
     }
 
-    private static ByteString readSingleBlock(String label, String flag, Flags flags, Function<String, List<byte[]>> parser) {
+    private static ByteString readSingleBlock(String label, String flag, Flags flags,
+            Function<String, List<byte[]>> parser) {
         String file = Objects.requireNonNullElse(flags.value(flag), "");
         try {
             List<byte[]> blocks = parser.apply(TextFile.read(Path.of(file)));
             if (blocks.size() == 1) {
                 return ByteString.copyFrom(blocks.getFirst());
             }
-            throw new CliUsageException(flag + " " + file + ": expected one " + label + " in PEM, found " + blocks.size());
+            throw new CliUsageException(
+                    flag + " " + file + ": expected one " + label + " in PEM, found " + blocks.size());
         } catch (IOException e) {
             throw new CliUsageException(flag + " " + file + " can't be read: " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {

@@ -9,9 +9,9 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.format.Listing;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.DockerText;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.GetClusterRequest;
@@ -95,7 +95,8 @@ final class SwarmClientCertificate implements Command {
 
     private static ExitCode issue(Invocation invocation, String name) {
         Flags flags = invocation.flags();
-        Optional<DockerCertDirectory> docker = Optional.ofNullable(flags.value("--docker")).map(DockerCertDirectory::of);
+        Optional<DockerCertDirectory> docker =
+                Optional.ofNullable(flags.value("--docker")).map(DockerCertDirectory::of);
         String manager = docker.isPresent() ? dockerApiAddress(invocation) : "";
         docker.ifPresent(DockerCertDirectory::prepare);
         KeyPair keyPair = generateKeyPair();

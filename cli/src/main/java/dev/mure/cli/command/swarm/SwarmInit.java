@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
@@ -26,7 +26,8 @@ final class SwarmInit implements Command {
 
     @Override
     public CommandSpec spec() {
-        return NodeFlags.declare(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.", "",
+        return NodeFlags.declare(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.",
+                "",
                 "Starts the services of the installed package, a manager and an agent, now and whenever the machine starts."))
                 .flag("--autolock",
                         "Managers must be unlocked after each start, with a key that 'mure swarm unlock-key' prints.")

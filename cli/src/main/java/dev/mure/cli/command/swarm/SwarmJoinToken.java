@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.GetJoinTokenRequest;
 import dev.mure.v1.GetJoinTokenResponse;
@@ -62,7 +62,9 @@ final class SwarmJoinToken implements Command {
             text.append(response.getToken()).append('\n');
         } else {
             text.append("To add a ").append(name).append(" to this swarm, run the following command:\n\n    ")
-                    .append(services.areInstalled() ? JoinCommandText.forPackage(response) : JoinCommandText.forProcess(response, name))
+                    .append(services.areInstalled()
+                            ? JoinCommandText.forPackage(response)
+                            : JoinCommandText.forProcess(response, name))
                     .append("\n\n");
         }
         invocation.out().append(text);

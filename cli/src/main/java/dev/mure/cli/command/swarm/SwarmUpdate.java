@@ -4,8 +4,8 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
 import dev.mure.v1.RotateDataKeyRequest;
@@ -32,7 +32,8 @@ final class SwarmUpdate implements Command {
                 .value("--cert-expiry", "DURATION",
                         "How long the next certificates of nodes are good, 1h to 2160h (default 2160h).")
                 .flag("--rotate-data-key", "Encrypt what the managers store with a new key from here on.")
-                .value(HISTORY_LIMIT_FLAG, "N", "How many tasks of each slot are kept, with their logs, 0 to 1000 (default 5).")
+                .value(HISTORY_LIMIT_FLAG, "N",
+                        "How many tasks of each slot are kept, with their logs, 0 to 1000 (default 5).")
                 .build();
     }
 
@@ -42,10 +43,13 @@ final class SwarmUpdate implements Command {
         flags.requireNoArguments();
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY_LIMIT_FLAG)) {
-            throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY_LIMIT_FLAG);
+            throw new CliUsageException(
+                    "nothing to change: give --autolock, --cert-expiry, --rotate-data-key or " + HISTORY_LIMIT_FLAG);
         }
         OptionalInt history =
-                flags.has(HISTORY_LIMIT_FLAG) ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT)) : OptionalInt.empty();
+                flags.has(HISTORY_LIMIT_FLAG)
+                        ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT))
+                        : OptionalInt.empty();
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
         }

@@ -99,7 +99,8 @@ public final class TaskList {
                     noTrunc ? view.getImage() : DockerText.withoutDigest(view.getImage()),
                     showIds ? task.getNodeId() : view.getNodeName(),
                     DockerText.capitalize(DockerText.of(task.getDesired().getState())), currentState(task, invocation),
-                    error(view, noTrunc, invocation), PortListText.print(task.getStatus().getContainer().getPortsList()));
+                    error(view, noTrunc, invocation),
+                    PortListText.print(task.getStatus().getContainer().getPortsList()));
             previous = name;
         }
         FormatFlags.print(listing, invocation);

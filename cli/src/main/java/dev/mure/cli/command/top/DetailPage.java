@@ -55,9 +55,10 @@ final class DetailPage {
     private void addService(ServiceSummary service) {
         header.add(StyledLine.of(service.getName() + GAP, Style.BOLD).plus(TaskGlyphs.of(service.getCells(), MAX_CELLS))
                 .plus(GAP + TopText.replicaCount(service)));
-        header.addAll(StyledLine.wrap(DockerText.withoutDigest(service.getImage()) + ", revision " + service.getRevision()
-                + (service.getStack().isEmpty() ? "" : ", of stack " + service.getStack()) + ". "
-                + TopText.usageSummary(snapshot.usage()), Style.DIM, width));
+        header.addAll(
+                StyledLine.wrap(DockerText.withoutDigest(service.getImage()) + ", revision " + service.getRevision()
+                        + (service.getStack().isEmpty() ? "" : ", of stack " + service.getStack()) + ". "
+                        + TopText.usageSummary(snapshot.usage()), Style.DIM, width));
         if (service.hasRollout()) {
             body.add(StyledLine.EMPTY);
             body.addAll(StyledLine.wrap(TopText.progress(service), Style.PLAIN, width));
@@ -71,7 +72,8 @@ final class DetailPage {
     private void addNode(NodeSummary node) {
         header.add(StyledLine.of(node.getName() + GAP, Style.BOLD).plus(NodesPage.state(node)).plus(GAP)
                 .plus(TaskGlyphs.of(node.getCells(), MAX_CELLS)));
-        header.addAll(StyledLine.wrap("Set aside: " + TopText.reservations(node) + ". " + TopText.usageSummary(snapshot.usage()), Style.DIM,
+        header.addAll(StyledLine.wrap(
+                "Set aside: " + TopText.reservations(node) + ". " + TopText.usageSummary(snapshot.usage()), Style.DIM,
                 width));
         addExplanations(node.hasExplanation() ? List.of(node.getExplanation()) : List.of());
         addTasks();
@@ -83,7 +85,8 @@ final class DetailPage {
      * @param fallback the explanations from the watch, shown until the full list arrives
      */
     private void addExplanations(List<Explanation> fallback) {
-        snapshot.details().explanations().map(ExplainResponse::getExplanationsList).orElse(fallback).forEach(this::addExplanation);
+        snapshot.details().explanations().map(ExplainResponse::getExplanationsList).orElse(fallback)
+                .forEach(this::addExplanation);
     }
 
     private void addExplanation(Explanation explanation) {

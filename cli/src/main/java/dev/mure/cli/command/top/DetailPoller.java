@@ -41,7 +41,8 @@ final class DetailPoller implements AutoCloseable {
      *
      * @param scope the subject to poll for; empty for the whole cluster
      */
-    static DetailPoller start(ControlClient client, Optional<RowSubject> scope, Consumer<UnaryOperator<TopSnapshot>> onUpdate) {
+    static DetailPoller start(ControlClient client, Optional<RowSubject> scope,
+            Consumer<UnaryOperator<TopSnapshot>> onUpdate) {
         DetailPoller poller = new DetailPoller(client, scope, onUpdate);
         scope.filter(subject -> subject.kind() != RowSubject.Kind.CLUSTER).ifPresentOrElse(poller::pollSubject,
                 () -> poller.poll(GetUsageRequest.getDefaultInstance(), GetUsageResponse.getDefaultInstance(),
@@ -49,7 +50,8 @@ final class DetailPoller implements AutoCloseable {
         return poller;
     }
 
-    private DetailPoller(ControlClient client, Optional<RowSubject> scope, Consumer<UnaryOperator<TopSnapshot>> onUpdate) {
+    private DetailPoller(ControlClient client, Optional<RowSubject> scope,
+            Consumer<UnaryOperator<TopSnapshot>> onUpdate) {
         this.client = client;
         this.scope = scope;
         this.onUpdate = onUpdate;

@@ -17,11 +17,13 @@ record KeyPress(Kind kind, String text) {
     }
 
     /** Matches an escape sequence, or else one character. */
-    private static final Pattern KEY_SEQUENCE = Pattern.compile("\033\\[[0-?]*+[ -/]*+[@-~]?|\033O[A-Z]|.", Pattern.DOTALL);
+    private static final Pattern KEY_SEQUENCE =
+            Pattern.compile("\033\\[[0-?]*+[ -/]*+[@-~]?|\033O[A-Z]|.", Pattern.DOTALL);
 
     /** Parses terminal input into key presses, skipping unbound control keys and sequences. */
     static List<KeyPress> parse(String input) {
-        return KEY_SEQUENCE.matcher(input).results().map(MatchResult::group).map(KeyPress::of).flatMap(Optional::stream).toList();
+        return KEY_SEQUENCE.matcher(input).results().map(MatchResult::group).map(KeyPress::of).flatMap(Optional::stream)
+                .toList();
     }
 
     private static Optional<KeyPress> of(String input) {

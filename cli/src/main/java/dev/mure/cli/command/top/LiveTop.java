@@ -106,7 +106,8 @@ final class LiveTop {
                     time.sleep(ESCAPE_TIMEOUT);
                     count += keys.readNBytes(bytes, count, Math.min(keys.available(), bytes.length - count));
                 }
-                KeyPress.parse(new String(bytes, 0, count, StandardCharsets.UTF_8)).forEach(key -> post(() -> onKey(key)));
+                KeyPress.parse(new String(bytes, 0, count, StandardCharsets.UTF_8))
+                        .forEach(key -> post(() -> onKey(key)));
             }
         } catch (IOException e) {
             // The terminal is gone; treat that as end of input.

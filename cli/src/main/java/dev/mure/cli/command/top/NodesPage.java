@@ -49,7 +49,8 @@ final class NodesPage {
                     .truncate(nameWidth - 2).fit(nameWidth)
                     .plus(state(node).fit(STATE_WIDTH))
                     .plus(TaskGlyphs.of(node.getCells(), MAX_CELLS).fit(MAX_CELLS))
-                    .plus(StyledLine.of(Integer.toString(TaskGlyphs.count(node.getCells())), Style.DIM).alignRight(COUNT_WIDTH))
+                    .plus(StyledLine.of(Integer.toString(TaskGlyphs.count(node.getCells())), Style.DIM)
+                            .alignRight(COUNT_WIDTH))
                     .plus(TopText.columns(Optional.ofNullable(usage.get(node.getId()))))
                     .plus("  " + TopText.reservations(node), Style.DIM))));
         }

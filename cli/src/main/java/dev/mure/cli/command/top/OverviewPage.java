@@ -42,7 +42,8 @@ final class OverviewPage {
      * @param summary the problem or the progress
      * @param detail the last line of output, or else the next step; for a running service, its image
      */
-    private record Row(RowSubject subject, Group group, String name, StyledLine cells, String count, Optional<Usage> usage,
+    private record Row(RowSubject subject, Group group, String name, StyledLine cells, String count,
+            Optional<Usage> usage,
             String summary, String detail) {}
 
     private final List<Row> rows;
@@ -73,7 +74,9 @@ final class OverviewPage {
                 .filter(explanation -> filter.isEmpty() && explanation.getUrgency() != Urgency.URGENCY_NOTE)
                 .forEach(explanation -> rows.add(row(explanation)));
         cluster.nodes().stream()
-                .filter(node -> filter.isEmpty() ? node.getGroup() != Group.GROUP_RUNS : matches(filter, node.getName()))
+                .filter(node -> filter.isEmpty()
+                        ? node.getGroup() != Group.GROUP_RUNS
+                        : matches(filter, node.getName()))
                 .forEach(node -> rows.add(row(node)));
         cluster.services().stream()
                 .filter(service -> matches(filter, service.getName(), service.getStack(), service.getImage()))
@@ -89,12 +92,14 @@ final class OverviewPage {
     static List<StyledLine> header(TopSnapshot snapshot, int width) {
         ClusterSummary cluster = snapshot.cluster().summary();
         List<StyledLine> header = new ArrayList<>(List.of(StyledLine.of(TopText.heading(cluster), Style.BOLD)));
-        header.addAll(StyledLine.wrap(TopText.tasks(cluster) + ' ' + TopText.usageSummary(snapshot.usage()), Style.DIM, width));
+        header.addAll(StyledLine.wrap(TopText.tasks(cluster) + ' ' + TopText.usageSummary(snapshot.usage()), Style.DIM,
+                width));
         return header;
     }
 
     static boolean matches(String filter, String... texts) {
-        return Stream.of(texts).anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(filter.toLowerCase(Locale.ROOT)));
+        return Stream.of(texts)
+                .anyMatch(text -> text.toLowerCase(Locale.ROOT).contains(filter.toLowerCase(Locale.ROOT)));
     }
 
     private static Row row(Explanation explanation) {
@@ -133,7 +138,9 @@ final class OverviewPage {
     }
 
     private static String detail(Explanation explanation) {
-        return explanation.getLastOutputCount() > 0 ? "| " + explanation.getLastOutputList().getLast() : explanation.getStep();
+        return explanation.getLastOutputCount() > 0
+                ? "| " + explanation.getLastOutputList().getLast()
+                : explanation.getStep();
     }
 
     private int widest(Function<Row, StyledLine> part) {
@@ -166,7 +173,8 @@ final class OverviewPage {
     private List<StyledLine> lines(Row row) {
         StyledLine stats = StyledLine.of(row.name(), Style.BOLD).fit(nameWidth).plus(GAP)
                 .plus(row.cells().fit(cellsWidth)).plus(GAP)
-                .plus(StyledLine.of(row.count(), row.group() == Group.GROUP_BROKEN ? Style.ERROR : Style.DIM).alignRight(countWidth))
+                .plus(StyledLine.of(row.count(), row.group() == Group.GROUP_BROKEN ? Style.ERROR : Style.DIM)
+                        .alignRight(countWidth))
                 .plus(TopText.columns(row.usage())).plus(GAP);
         StyledLine detail = StyledLine.of(row.detail(), Style.DIM);
         if (row.summary().isEmpty()) {
@@ -174,7 +182,8 @@ final class OverviewPage {
         }
         boolean inline = width - stats.width() >= MIN_SUMMARY_WIDTH;
         StyledLine indent = StyledLine.EMPTY.fit(inline ? stats.width() : GAP.length());
-        List<StyledLine> textLines = new ArrayList<>(StyledLine.wrap(row.summary(), Style.PLAIN, width - indent.width()));
+        List<StyledLine> textLines =
+                new ArrayList<>(StyledLine.wrap(row.summary(), Style.PLAIN, width - indent.width()));
         if (!row.detail().isEmpty()) {
             textLines.add(detail);
         }

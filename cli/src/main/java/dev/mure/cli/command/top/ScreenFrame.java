@@ -41,7 +41,8 @@ final class ScreenFrame {
 
     private static Stream<StyledLine> header(TopSnapshot snapshot, TopPage page, int width) {
         return Stream.concat(
-                snapshot.stalenessWarning().stream().flatMap(warning -> StyledLine.wrap(warning, Style.WARNING, width).stream().limit(2)),
+                snapshot.stalenessWarning().stream()
+                        .flatMap(warning -> StyledLine.wrap(warning, Style.WARNING, width).stream().limit(2)),
                 page.header().stream());
     }
 
@@ -54,7 +55,8 @@ final class ScreenFrame {
     List<StyledLine> lines() {
         int first = view.firstVisibleLine(page, bodyHeight);
         List<StyledLine> lines = new ArrayList<>(header);
-        page.lines(view.selectedRow(page).map(TopPage.RowPosition::subject)).stream().skip(first).limit(bodyHeight).forEach(lines::add);
+        page.lines(view.selectedRow(page).map(TopPage.RowPosition::subject)).stream().skip(first).limit(bodyHeight)
+                .forEach(lines::add);
         lines.addAll(Collections.nCopies(header.size() + bodyHeight - lines.size(), StyledLine.EMPTY));
         lines.add(footer(Math.max(0, page.height() - first - bodyHeight)));
         boolean stale = snapshot.stalenessWarning().isPresent();
@@ -75,7 +77,8 @@ final class ScreenFrame {
             return hints("↑↓ scroll", "esc back", "q quit");
         }
         if (view.typing()) {
-            return StyledLine.of("/" + view.filter() + "▏  ", Style.BOLD).plus(hints("↑↓ move", "enter open", "esc all"));
+            return StyledLine.of("/" + view.filter() + "▏  ", Style.BOLD)
+                    .plus(hints("↑↓ move", "enter open", "esc all"));
         }
         return view.filter().isEmpty()
                 ? hints("↑↓ move", "enter open", "/ find", view.showsNodes() ? "n services" : "n nodes", "q quit")

@@ -15,7 +15,8 @@ final class TaskGlyphs {
 
     private static final int BAR_WIDTH = 12;
 
-    private record Kind(Cell cell, String glyph, String barGlyph, Style style, String label, ToIntFunction<Cells> count) {}
+    private record Kind(Cell cell, String glyph, String barGlyph, Style style, String label,
+            ToIntFunction<Cells> count) {}
 
     private static final List<Kind> KINDS = List.of(
             new Kind(Cell.CELL_RUNS, "■", "█", Style.OK, "runs", Cells::getRuns),

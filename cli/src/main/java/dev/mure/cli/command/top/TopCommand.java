@@ -60,7 +60,8 @@ public final class TopCommand implements Command {
         TopSnapshot snapshot = TopSnapshot.of(cluster, Duration.ZERO);
         snapshot = snapshot.with(snapshot.details().withUsage(DetailPoller.tryCall(invocation.client(),
                 GetUsageRequest.getDefaultInstance(), GetUsageResponse.getDefaultInstance())));
-        for (StyledLine line : ScreenFrame.renderAll(snapshot, screen.isTerminal() ? screen.columns() : WIDTH_WITHOUT_TERMINAL)) {
+        for (StyledLine line : ScreenFrame.renderAll(snapshot,
+                screen.isTerminal() ? screen.columns() : WIDTH_WITHOUT_TERMINAL)) {
             invocation.out().append(line.print(coloured)).append('\n');
         }
     }

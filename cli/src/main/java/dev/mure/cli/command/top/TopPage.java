@@ -53,7 +53,9 @@ record TopPage(List<StyledLine> header, List<Block> body) {
         for (Block block : body) {
             StyledLine margin = StyledLine.EMPTY;
             if (block.subject().isPresent()) {
-                margin = block.subject().equals(selected) ? StyledLine.of("▌ ", StyledLine.Style.BOLD) : StyledLine.of(INDENT);
+                margin = block.subject().equals(selected)
+                        ? StyledLine.of("▌ ", StyledLine.Style.BOLD)
+                        : StyledLine.of(INDENT);
             }
             block.lines().stream().map(margin::plus).forEach(lines::add);
         }

@@ -22,7 +22,8 @@ record TopSnapshot(WatchedCluster cluster, Connection connection, Details detail
      * @param reason the error from the last manager that was reachable but did not serve; empty if none
      * @param staleSince the time since which the responding managers have had no leader
      */
-    record Connection(Duration receivedAt, Optional<Duration> lostSince, String reason, Optional<Duration> staleSince) {}
+    record Connection(Duration receivedAt, Optional<Duration> lostSince, String reason,
+            Optional<Duration> staleSince) {}
 
     /**
      * The responses polled in addition to the watch, for the opened subject or for the whole cluster. Each is empty
@@ -65,7 +66,9 @@ record TopSnapshot(WatchedCluster cluster, Connection connection, Details detail
 
     TopSnapshot withUpdate(WatchedCluster update) {
         return new TopSnapshot(update,
-                new Connection(now, Optional.empty(), "", update.staleness().map(_ -> connection.staleSince().orElse(now))), details,
+                new Connection(now, Optional.empty(), "",
+                        update.staleness().map(_ -> connection.staleSince().orElse(now))),
+                details,
                 now);
     }
 
@@ -76,8 +79,10 @@ record TopSnapshot(WatchedCluster cluster, Connection connection, Details detail
      *     live manager
      */
     TopSnapshot withLostManager(String error) {
-        return new TopSnapshot(cluster, new Connection(connection.receivedAt(), connection.lostSince().or(() -> Optional.of(now)),
-                error.isEmpty() ? connection.reason() : error, connection.staleSince()), details, now);
+        return new TopSnapshot(cluster,
+                new Connection(connection.receivedAt(), connection.lostSince().or(() -> Optional.of(now)),
+                        error.isEmpty() ? connection.reason() : error, connection.staleSince()),
+                details, now);
     }
 
     /** Returns a warning if the data may be stale. */

@@ -86,15 +86,18 @@ final class TopText {
     }
 
     private static StyledLine columns(String memory, String cpu, Style style) {
-        return StyledLine.of(memory, style).alignRight(MEMORY_COLUMNS).plus(StyledLine.of(cpu, style).alignRight(CPU_COLUMNS));
+        return StyledLine.of(memory, style).alignRight(MEMORY_COLUMNS)
+                .plus(StyledLine.of(cpu, style).alignRight(CPU_COLUMNS));
     }
 
     /** Summarizes a node's reservations, for example {@code 8.6 of 24 GiB, 1.1 of 2 CPU}. */
     static String reservations(NodeSummary node) {
         ResourceAmounts reserved = node.getReserved();
         ResourceAmounts capacity = node.getCapacity();
-        return formatRounded(reserved.getMemoryBytes() / GIB) + " of " + formatRounded(capacity.getMemoryBytes() / GIB) + " GiB, "
-                + formatRounded(reserved.getNanoCpus() / NANOS) + " of " + formatRounded(capacity.getNanoCpus() / NANOS) + " CPU";
+        return formatRounded(reserved.getMemoryBytes() / GIB) + " of " + formatRounded(capacity.getMemoryBytes() / GIB)
+                + " GiB, "
+                + formatRounded(reserved.getNanoCpus() / NANOS) + " of " + formatRounded(capacity.getNanoCpus() / NANOS)
+                + " CPU";
     }
 
     static String state(NodeSummary node) {
@@ -125,7 +128,8 @@ final class TopText {
         RolloutSummary rollout = service.getRollout();
         boolean rollingBack = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
-        return (rollingBack ? "going back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot") + " run "
+        return (rollingBack ? "going back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot")
+                + " run "
                 + shortImage(service)
                 + (rollout.hasEstimate() ? ", " + formatEstimate(rollout.getEstimate().getSeconds()) + " left" : "");
     }

@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param top the first visible line of the list
  * @param opened the detail page shown instead of the list
  */
-record ViewState(boolean showsNodes, String filter, boolean typing, Optional<RowSubject> selected, int top, Optional<Opened> opened) {
+record ViewState(boolean showsNodes, String filter, boolean typing, Optional<RowSubject> selected, int top,
+        Optional<Opened> opened) {
 
     static final ViewState INITIAL = list(false, "", false);
 
@@ -58,8 +59,10 @@ record ViewState(boolean showsNodes, String filter, boolean typing, Optional<Row
             case PAGE_DOWN -> move(height, page, height);
             case HOME -> move(-page.height(), page, height);
             case END -> move(page.height(), page, height);
-            case OPEN -> selectedRow(page).map(row -> new ViewState(showsNodes, filter, false, Optional.of(row.subject()), top,
-                    Optional.of(new Opened(row.subject(), 0)))).orElse(this);
+            case OPEN -> selectedRow(page)
+                    .map(row -> new ViewState(showsNodes, filter, false, Optional.of(row.subject()), top,
+                            Optional.of(new Opened(row.subject(), 0))))
+                    .orElse(this);
             case BACK -> back();
             case TAB -> list(opened.isPresent() || !showsNodes, "", false);
             case REDRAW, INTERRUPT -> this;
@@ -85,15 +88,18 @@ record ViewState(boolean showsNodes, String filter, boolean typing, Optional<Row
         if (opened.isPresent()) {
             int maxTop = Math.max(0, page.height() - height);
             return new ViewState(showsNodes, filter, typing, selected, top, opened
-                    .map(open -> new Opened(open.subject(), Math.clamp(firstVisibleLine(page, height) + lines, 0, maxTop))));
+                    .map(open -> new Opened(open.subject(),
+                            Math.clamp(firstVisibleLine(page, height) + lines, 0, maxTop))));
         }
         List<TopPage.RowPosition> rows = page.rows();
         return selectedRow(page).map(current -> {
             TopPage.RowPosition target = lines > 0
-                    ? rows.stream().filter(row -> row.from() >= current.from() + lines).findFirst().orElse(rows.getLast())
+                    ? rows.stream().filter(row -> row.from() >= current.from() + lines).findFirst()
+                            .orElse(rows.getLast())
                     : rows.reversed().stream().filter(row -> row.from() <= current.from() + lines).findFirst()
                             .orElse(rows.getFirst());
-            return new ViewState(showsNodes, filter, typing, Optional.of(target.subject()), firstVisibleLine(page, height), opened);
+            return new ViewState(showsNodes, filter, typing, Optional.of(target.subject()),
+                    firstVisibleLine(page, height), opened);
         }).orElse(this);
     }
 

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One browser request and its response, either unary or a stream in the Connect protocol. */
 final class UiExchange {
-    private static final String CONTENT_SECURITY_POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
-            + " img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
+    private static final String CONTENT_SECURITY_POLICY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
+                    + " img-src 'self' data:; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
     /** The largest request that managers accept. */
     private static final int MAX_REQUEST_BYTES = 4 << 20;
     private static final Duration PING_PERIOD = Duration.ofSeconds(1);
@@ -131,7 +132,8 @@ final class UiExchange {
                 ? rejection.code()
                 : failure.exitCode() == ExitCode.OUTCOME_UNKNOWN ? Code.UNKNOWN : Code.UNAVAILABLE;
         if (streaming) {
-            send(FLAG_END_STREAM, UiJson.of(json -> writeError(json.name("error").beginObject(), code, failure).endObject()));
+            send(FLAG_END_STREAM,
+                    UiJson.of(json -> writeError(json.name("error").beginObject(), code, failure).endObject()));
             return;
         }
         respond(switch (code) {

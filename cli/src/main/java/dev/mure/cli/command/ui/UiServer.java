@@ -124,7 +124,8 @@ final class UiServer implements AutoCloseable {
         }
         String presented = exchange.header("Mure-Key");
         boolean isSessionRequest = path.equals("/session");
-        if (!constantTimeEquals(presented, key) && !(isSessionRequest && constantTimeEquals(presented, ticket) && !ticketUsed.getAndSet(true))) {
+        if (!constantTimeEquals(presented, key)
+                && !(isSessionRequest && constantTimeEquals(presented, ticket) && !ticketUsed.getAndSet(true))) {
             throw new ControlException(Code.UNAUTHENTICATED,
                     "the key is missing or not this one's: open the address that 'mure ui' printed");
         }
@@ -144,7 +145,8 @@ final class UiServer implements AutoCloseable {
     }
 
     private static boolean constantTimeEquals(String presented, String secret) {
-        return MessageDigest.isEqual(presented.getBytes(StandardCharsets.UTF_8), secret.getBytes(StandardCharsets.UTF_8));
+        return MessageDigest.isEqual(presented.getBytes(StandardCharsets.UTF_8),
+                secret.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
@@ -163,7 +165,8 @@ final class UiServer implements AutoCloseable {
 
         static void send(String path, UiExchange exchange) throws IOException {
             Matcher file = FILE.matcher(path.equals("/") ? "/index.html" : path);
-            try (InputStream in = file.matches() ? StaticFiles.class.getResourceAsStream(resource(file.group())) : null) {
+            try (InputStream in =
+                    file.matches() ? StaticFiles.class.getResourceAsStream(resource(file.group())) : null) {
                 if (in == null) {
                     throw new ControlException(Code.NOT_FOUND, "there is no such page");
                 }

@@ -1,9 +1,9 @@
 package dev.mure.cli.command.volume;
 
 import dev.mure.cli.command.Command;
-import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.process.ExitCode;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
@@ -87,7 +87,8 @@ class ServiceLogsTest extends TestWithManager {
     @Test
     void goesOnWhereAStreamBroke() throws Exception {
         ReadLogsResponse line = line(FIRST, 7, "one\n");
-        StubHttpManager.Answer first = StubHttpManager.stream(List.of(FIRST, line), "{\"error\":{\"code\":\"unavailable\"}}");
+        StubHttpManager.Answer first =
+                StubHttpManager.stream(List.of(FIRST, line), "{\"error\":{\"code\":\"unavailable\"}}");
         StubHttpManager.Answer rest = StubHttpManager.stream(List.of(), "{}");
         AtomicBoolean asked = new AtomicBoolean();
         manager.answer("ReadLogs", (out, in) -> (asked.getAndSet(true) ? rest : first).send(out, in));

@@ -3,8 +3,8 @@ package dev.mure.cli.command.context;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -52,7 +52,8 @@ class ContextTest {
 
     @Test
     void createsChoosesAndRemoves() throws IOException {
-        assertThat(create("prod")).isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Successfully created context \"prod\"\n"));
+        assertThat(create("prod"))
+                .isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Successfully created context \"prod\"\n"));
         assertThat(mure("context", "ls").out().lines().map(String::stripTrailing)).containsExactly(
                 "NAME        DESCRIPTION                             ENDPOINT                      ERROR",
                 "default *   MURE_HOST, else this machine's socket   unix:///data/mure.sock",

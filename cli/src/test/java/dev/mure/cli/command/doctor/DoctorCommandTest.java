@@ -3,8 +3,8 @@ package dev.mure.cli.command.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ListNodesResponse;
@@ -62,7 +62,8 @@ class DoctorCommandTest extends TestWithManager {
 
         Files.delete(directory.resolve("sys/module/wireguard"));
         install("usr/bin/wireguard-go");
-        assertThat(NetworkChecks.check(directory).message()).isEqualTo("the kernel has neither WireGuard nor /dev/net/tun");
+        assertThat(NetworkChecks.check(directory).message())
+                .isEqualTo("the kernel has neither WireGuard nor /dev/net/tun");
         Files.createDirectories(directory.resolve("dev/net/tun"));
         assertThat(NetworkChecks.check(directory).isOk()).isTrue();
     }
@@ -96,7 +97,8 @@ class DoctorCommandTest extends TestWithManager {
     void triesToReachTheOtherNodes() throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + other.getLocalPort();
-            assertThat(HostSystem.checkReachable("n2", new NodeAddress("127.0.0.1", other.getLocalPort())).isOk()).isTrue();
+            assertThat(HostSystem.checkReachable("n2", new NodeAddress("127.0.0.1", other.getLocalPort())).isOk())
+                    .isTrue();
             manager.answer("ListNodes", ListNodesResponse.newBuilder()
                     .addNodes(NodeView.newBuilder()
                             .setNode(Node.newBuilder().setName("n2")

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Duration;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ExplainRequest;
 import dev.mure.v1.ExplainResponse;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.cli.command.lab.LabScript.Action;
 import dev.mure.cli.command.lab.LabScript.Step;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -78,7 +78,8 @@ class LabCommandsTest {
     @Test
     void aScriptMayComeFromAnyEditor() throws IOException {
         Path script =
-                Files.writeString(directory.resolve("script"), "1m30s kill m1\r\n\r\nmure service ls --format 'a b'\r\n",
+                Files.writeString(directory.resolve("script"),
+                        "1m30s kill m1\r\n\r\nmure service ls --format 'a b'\r\n",
                         StandardCharsets.UTF_16);
 
         assertThat(LabScript.read(script.toString(), InputStream.nullInputStream()).steps())

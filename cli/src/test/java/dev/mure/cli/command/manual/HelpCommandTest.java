@@ -53,7 +53,8 @@ class HelpCommandTest {
         HelpTopics topics = new HelpTopics(Optional.of(Path.of("../docs")));
 
         assertThat(topics.resolveLink("on-call", "security.md#operators")).isEqualTo("mure help security");
-        assertThat(topics.resolveLink("on-call", "reference/service.md#mure-service-ls")).isEqualTo("mure help service");
+        assertThat(topics.resolveLink("on-call", "reference/service.md#mure-service-ls"))
+                .isEqualTo("mure help service");
         assertThat(topics.resolveLink("files", "../install.md")).isEqualTo("mure help install");
         assertThat(topics.resolveLink("on-call", "developers/rules.md")).isEqualTo("../docs/developers/rules.md");
     }

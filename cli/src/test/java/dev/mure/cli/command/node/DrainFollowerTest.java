@@ -42,7 +42,8 @@ class DrainFollowerTest extends TestWithManager {
     private void running(int tasks) {
         ListTasksResponse.Builder answer = ListTasksResponse.newBuilder()
                 .addTasks(
-                        SampleViews.task("old", 9, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_SHUTDOWN, 9, ""))
+                        SampleViews.task("old", 9, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_SHUTDOWN, 9,
+                                ""))
                 .addTasks(SampleViews.running(8, 1).toBuilder().setLost(true));
         for (int slot = 1; slot <= tasks; slot++) {
             answer.addTasks(SampleViews.running(slot, 1));

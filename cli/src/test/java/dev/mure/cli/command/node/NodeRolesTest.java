@@ -76,7 +76,8 @@ class NodeRolesTest extends TestWithManager {
     void leavesAloneWhatIsSoAlready() {
         nodes(worker("n1"), manager("n2"));
 
-        assertThat(mure("node", "demote", "n1")).isEqualTo(new CliRun(ExitCode.OK, "Node n1 is already a worker.\n", ""));
+        assertThat(mure("node", "demote", "n1"))
+                .isEqualTo(new CliRun(ExitCode.OK, "Node n1 is already a worker.\n", ""));
         assertThat(mure("node", "promote", "n2"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Node n2 is already a manager.\n", ""));
         assertThat(manager.bodies("UpdateNode")).isEmpty();

@@ -48,7 +48,8 @@ class NodeUpdateTest extends TestWithManager {
     })
     void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
         assertThat(mure(("node update " + arguments).split(" ")))
-                .isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure node update --help'\n"));
+                .isEqualTo(
+                        new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure node update --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 

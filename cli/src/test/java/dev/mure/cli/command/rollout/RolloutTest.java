@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.AbortRollout;
 import dev.mure.v1.ContainerSpec;
@@ -82,7 +82,8 @@ class RolloutTest extends TestWithManager {
                 "--failure-action", "rollback", "--min-healthy", "2s", "--start-deadline", "3s", "--progress-deadline",
                 "4s", "redis"))
                 .isEqualTo(request()
-                        .setSet(SetRollout.newBuilder().setDelay(SampleViews.seconds(0)).setMonitor(SampleViews.seconds(1))
+                        .setSet(SetRollout.newBuilder().setDelay(SampleViews.seconds(0))
+                                .setMonitor(SampleViews.seconds(1))
                                 .setMaxFailureRatio(0).setFailureAction(UpdateConfig.FailureAction.ROLLBACK)
                                 .setMinHealthy(SampleViews.seconds(2)).setStartDeadline(SampleViews.seconds(3))
                                 .setProgressDeadline(SampleViews.seconds(4)))
@@ -156,8 +157,9 @@ class RolloutTest extends TestWithManager {
                         ListRevisionsResponse.newBuilder().addRevisions(revision(2, "redis:3.0.7@sha256:a"))
                                 .addRevisions(revision(1, "redis:3.0.6")).build())
                 .answer("ListTasks", ListTasksResponse.newBuilder()
-                        .addTasks(SampleViews.task("a", 3, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING,
-                                1, ""))
+                        .addTasks(
+                                SampleViews.task("a", 3, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING,
+                                        1, ""))
                         .addTasks(SampleViews.running(3, 1)).build());
     }
 

@@ -43,7 +43,8 @@ class EngineFlagsTest extends TestWithManager {
         List<String> words = new ArrayList<>(List.of("service", "create", "-d", "--name", "n"));
         words.addAll(List.of(flags.split(" ")));
         words.add("img:1");
-        assertThat(mure(words.toArray(String[]::new))).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
+        assertThat(mure(words.toArray(String[]::new)))
+                .isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
         return CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).getSpec().getTask();
     }
 

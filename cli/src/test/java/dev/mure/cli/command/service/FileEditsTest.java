@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.SecretReference;
 import java.io.InputStream;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.google.protobuf.TextFormat;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.SpecDocument;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.ContainerSpec;
@@ -81,7 +81,8 @@ class MountEditsTest {
     void inspectShowsThemAsDockerDoes() {
         Mount mount = MountParser.parse("--mount",
                 "source=db,target=/d,volume-nocopy,volume-label=a=b,volume-opt=type=none,volume-subpath=x");
-        assertThat(JsonTreeWriter.compact(SpecDocument.of(ContainerSpec.newBuilder().addMounts(mount).addMounts(CACHE).build())))
+        assertThat(JsonTreeWriter
+                .compact(SpecDocument.of(ContainerSpec.newBuilder().addMounts(mount).addMounts(CACHE).build())))
                 .contains("\"Mounts\":[{\"Type\":\"volume\",\"Source\":\"db\",\"Target\":\"/d\",\"VolumeOptions\":"
                         + "{\"NoCopy\":true,\"Labels\":{\"a\":\"b\"},\"Subpath\":\"x\","
                         + "\"DriverConfig\":{\"Options\":{\"type\":\"none\"}}}},"

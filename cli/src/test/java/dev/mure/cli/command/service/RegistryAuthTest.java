@@ -3,8 +3,8 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CreateServiceRequest;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.features.FeatureLevel;
 import dev.mure.v1.ContainerSpec;
@@ -48,7 +48,8 @@ class ServiceCreateTest extends TestWithManager {
 
     @BeforeEach
     void answer() {
-        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setIndex(7).build());
+        manager.answer("CreateService",
+                CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setIndex(7).build());
     }
 
     private ServiceSpec sent() throws IOException {
@@ -81,8 +82,9 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void doesTheTutorialsFirstStep() throws IOException {
-        CliRun run = mure("service", "create", "--detach", "--replicas", "3", "--name", "redis", "--update-delay", "10s",
-                "redis:3.0.6");
+        CliRun run =
+                mure("service", "create", "--detach", "--replicas", "3", "--name", "redis", "--update-delay", "10s",
+                        "redis:3.0.6");
 
         assertThat(run).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
         assertThat(sent()).isEqualTo(
@@ -231,7 +233,8 @@ class ServiceCreateTest extends TestWithManager {
     @Test
     void namesTheLineOfAFileThatIsNotUtf8() throws IOException {
         Path file =
-                Files.write(directory.resolve("env"), "A=1\nB=gr\u00F6\u00DFer\n".getBytes(StandardCharsets.ISO_8859_1));
+                Files.write(directory.resolve("env"),
+                        "A=1\nB=gr\u00F6\u00DFer\n".getBytes(StandardCharsets.ISO_8859_1));
 
         assertThat(mure("service", "create", "--env-file", file.toString(), "img:1").err())
                 .isEqualTo("mure: cannot read the file in --env-file: " + file
@@ -341,8 +344,9 @@ class ServiceCreateTest extends TestWithManager {
         ServiceView.Builder service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().getUpdateBuilder().setMonitor(com.google.protobuf.Duration.newBuilder().setNanos(1));
         ServiceProgress begun = ServiceProgress.newBuilder().setService(service).setIndex(7).build();
-        ServiceProgress running = begun.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
-                .addTasks(SampleViews.running(3, 1)).build();
+        ServiceProgress running =
+                begun.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
+                        .addTasks(SampleViews.running(3, 1)).build();
         manager.answer("WatchService", StubHttpManager.openStream(List.of(begun, running)));
 
         CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--name",

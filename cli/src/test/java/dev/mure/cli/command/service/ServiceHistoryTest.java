@@ -3,9 +3,9 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ListRevisionsRequest;
@@ -67,8 +67,9 @@ class ServiceHistoryTest extends TestWithManager {
     }
 
     private static ServiceProgress back(RolloutState state, String message, int done, PauseCause cause) {
-        ServiceView.Builder service = SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, message).toBuilder()
-                .setFromRevision(2).setToRevision(1).setPauseCause(cause));
+        ServiceView.Builder service =
+                SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, message).toBuilder()
+                        .setFromRevision(2).setToRevision(1).setPauseCause(cause));
         ServiceProgress.Builder progress = ServiceProgress.newBuilder().setService(service).setIndex(100 + done);
         for (int slot = 1; slot <= 3; slot++) {
             progress.addTasks(SampleViews.running(slot, slot <= done ? 1 : 2).toBuilder().setUpToDate(slot <= done));

@@ -34,8 +34,10 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     private static ServiceView paused() {
-        return SampleViews.redis().toBuilder().setRevision(2).setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED,
-                "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt")).build();
+        return SampleViews.redis().toBuilder().setRevision(2)
+                .setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED,
+                        "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt"))
+                .build();
     }
 
     /** With everything that makes a line of its own. */

@@ -64,7 +64,8 @@ class ServiceScaleTest extends TestWithManager {
     void tellsWrongUsageBeforeItChangesAnything(String argument, String message) {
         assertThat(mure("service", "scale", "web=1", argument))
                 .isEqualTo(
-                        new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure service scale --help'\n"));
+                        new CliRun(ExitCode.WRONG_USAGE, "",
+                                "mure: " + message + "; see 'mure service scale --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
@@ -85,7 +86,8 @@ class ServiceScaleTest extends TestWithManager {
         manager.answer("GetService",
                 GetServiceResponse.newBuilder()
                         .setService(SampleViews.redis().toBuilder()
-                                .setSpec(SampleViews.redisSpec().toBuilder().setGlobal(GlobalMode.getDefaultInstance())))
+                                .setSpec(
+                                        SampleViews.redisSpec().toBuilder().setGlobal(GlobalMode.getDefaultInstance())))
                         .build());
 
         assertThat(mure("service", "scale", "g=3")).isEqualTo(

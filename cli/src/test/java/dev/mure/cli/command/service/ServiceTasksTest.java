@@ -31,13 +31,16 @@ class ServiceTasksTest extends TestWithManager {
     private static ListTasksResponse history() {
         return ListTasksResponse.newBuilder()
                 .addTasks(LONG_ERROR)
-                .addTasks(SampleViews.task("334pu0puem00aaaaaaaaaaaaa", 3, 3, TASK_STATE_READY, TASK_STATE_READY, 0, ""))
-                .addTasks(SampleViews.task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1,
-                        ""))
+                .addTasks(
+                        SampleViews.task("334pu0puem00aaaaaaaaaaaaa", 3, 3, TASK_STATE_READY, TASK_STATE_READY, 0, ""))
+                .addTasks(
+                        SampleViews.task("zl6q4bp4u6qiaaaaaaaaaaaaa", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 1,
+                                ""))
                 .addTasks(SampleViews.task("7ial7zep5we7aaaaaaaaaaaaa", 3, 2, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 1,
                         "task: non-zero exit (1)"))
                 .addTasks(
-                        SampleViews.task("ubnmmxaog4p8aaaaaaaaaaaaa", 1, 2, TASK_STATE_RUNNING, TASK_STATE_RUNNING, 10, ""))
+                        SampleViews.task("ubnmmxaog4p8aaaaaaaaaaaaa", 1, 2, TASK_STATE_RUNNING, TASK_STATE_RUNNING, 10,
+                                ""))
                 .build();
     }
 
@@ -128,7 +131,8 @@ class ServiceTasksTest extends TestWithManager {
         assertThat(mure("service", "ps", "nosuch"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: no such service: nosuch\n"));
         assertThat(mure("service", "ps")).isEqualTo(
-                new CliRun(ExitCode.WRONG_USAGE, "", "mure: missing argument: SERVICE; see 'mure service ps --help'\n"));
+                new CliRun(ExitCode.WRONG_USAGE, "",
+                        "mure: missing argument: SERVICE; see 'mure service ps --help'\n"));
     }
 
     @Test

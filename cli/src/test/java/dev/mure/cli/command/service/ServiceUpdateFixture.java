@@ -32,7 +32,8 @@ abstract class ServiceUpdateFixture extends TestWithManager {
     /** The service is like that, and an update of it has that effect. */
     void answer(ServiceSpec current, Effect effect) {
         manager.answer("GetService",
-                GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpec(current)).setIndex(99)
+                GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpec(current))
+                        .setIndex(99)
                         .build())
                 .answer("UpdateService",
                         UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(2).setIndex(100)

@@ -3,10 +3,10 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.ExitCodeName;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.ExitCodeName;
 import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ImageChoice;
@@ -104,8 +104,9 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         ServiceProgress.Builder done =
                 rollingBack(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3);
         manager.answer("WatchService",
-                StubHttpManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
-                        back.build(), done.build())));
+                StubHttpManager
+                        .openStream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
+                                back.build(), done.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis"))
                 .isEqualTo(new CliRun(ExitCode.ROLLED_BACK, """
@@ -132,8 +133,9 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
 
     private CliRun updatePaused(PauseCause cause, String... flags) {
         ServiceView.Builder service = SampleViews.redis().toBuilder().setSpec(CURRENT).setRevision(2)
-                .setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused after the canary").toBuilder()
-                        .setPauseCause(cause));
+                .setRollout(
+                        SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused after the canary").toBuilder()
+                                .setPauseCause(cause));
         manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).setIndex(99).build());
         List<String> arguments = new ArrayList<>(List.of("service", "update"));
         arguments.addAll(List.of(flags));
@@ -169,7 +171,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(4))
                 .build());
         manager.answer("UpdateService",
-                UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setEffect(Effect.UNCHANGED).setRevision(2)
+                UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setEffect(Effect.UNCHANGED)
+                        .setRevision(2)
                         .addWarnings("no registry answers").build());
         CliRun run = updatePaused(PauseCause.PAUSE_CAUSE_CANARY, "--image", "redis:3.0.6");
         UpdateServiceRequest request = UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast());

@@ -3,10 +3,10 @@ package dev.mure.cli.command.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -184,7 +184,8 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
 
     @Test
     void readsAgainWhenSomebodyElseWasQuicker() throws IOException {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).setIndex(1).build())
+        manager.answer("GetService",
+                GetServiceResponse.newBuilder().setService(SampleViews.redis()).setIndex(1).build())
                 .answer("GetService",
                         GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpecVersion(1218))
                                 .setIndex(2).build())

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.mure.backup.BackupReader;
 import dev.mure.backup.Passphrase;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
@@ -35,7 +35,8 @@ class SwarmBackupTest extends TestWithManager {
         manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the "), part("state")), "{}"));
         Path file = directory.resolve("b");
         CliRun run = mure("swarm", "backup", file.toString());
-        assertThat(run).isEqualTo(new CliRun(ExitCode.OK, "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
+        assertThat(run).isEqualTo(new CliRun(ExitCode.OK,
+                "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
                 "mure: " + file
                         + " holds the private key of the cluster and its join tokens in clear: keep it like a key,"
                         + " or seal it with --passphrase-file\n"));
@@ -92,7 +93,8 @@ class SwarmBackupTest extends TestWithManager {
         manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("new")), "{}"));
         Path file = Files.writeString(directory.resolve("b"), "old");
         assertThat(mure("swarm", "backup", file.toString()))
-                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: " + file + " is there already: --force replaces it\n"));
+                .isEqualTo(
+                        new CliRun(ExitCode.FAILURE, "", "mure: " + file + " is there already: --force replaces it\n"));
         assertThat(file).hasContent("old");
         assertThat(mure("swarm", "backup", "--force", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("new");

@@ -110,7 +110,8 @@ class SwarmClientCertificateTest extends TestWithManager {
                 RenewClientCertificateResponse.newBuilder().setCertificate(der(ALICE_FOR_LONGER)).build());
         mure("swarm", "client-certificate", "--renewable", form, directory.resolve("alice").toString(), "alice");
         assertThat(request().getRenewable()).isTrue();
-        Path file = Files.setPosixFilePermissions(directory.resolve(name), PosixFilePermissions.fromString("r--r-----"));
+        Path file =
+                Files.setPosixFilePermissions(directory.resolve(name), PosixFilePermissions.fromString("r--r-----"));
         String before = Files.readString(file);
         String link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("alice")).toString();
 
@@ -120,7 +121,8 @@ class SwarmClientCertificateTest extends TestWithManager {
                 Pem.block(Pem.CERTIFICATE, der(ALICE_FOR_LONGER).toByteArray())));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("r--r-----");
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).contains("needs no renewal yet");
-        assertThat(mure("swarm", "client-certificate", "-q", "--renew", link)).isEqualTo(new CliRun(ExitCode.OK, "", ""));
+        assertThat(mure("swarm", "client-certificate", "-q", "--renew", link))
+                .isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
@@ -163,7 +165,8 @@ class SwarmClientCertificateTest extends TestWithManager {
     @Test
     void givesNothingForDockersClientWhereNoManagerWouldServeIt() {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
-        assertThat(mure("swarm", "client-certificate", "--docker", directory.resolve("alice").toString(), "alice").err())
+        assertThat(
+                mure("swarm", "client-certificate", "--docker", directory.resolve("alice").toString(), "alice").err())
                 .startsWith("mure: this manager serves no other machines: start it with --http-port 7372");
         assertThat(manager.bodies("IssueClientCertificate")).isEmpty();
         assertThat(directory.resolve("alice")).doesNotExist();

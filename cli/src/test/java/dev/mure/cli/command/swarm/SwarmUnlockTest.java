@@ -57,7 +57,8 @@ class SwarmUnlockTest extends TestWithManager {
                 new CliRun(ExitCode.OK, "Successfully rotated manager unlock key.\n\n" + HOW, ""));
         assertThat(RotateUnlockKeyRequest.parseFrom(manager.bodies("RotateUnlockKey").getFirst())).isEqualTo(
                 RotateUnlockKeyRequest.newBuilder().setRequest(RequestId.newBuilder().setId("request-1")).build());
-        assertThat(mure("swarm", "unlock-key", "-q", "--rotate")).isEqualTo(new CliRun(ExitCode.OK, "MUREKEY-1-k\n", ""));
+        assertThat(mure("swarm", "unlock-key", "-q", "--rotate"))
+                .isEqualTo(new CliRun(ExitCode.OK, "MUREKEY-1-k\n", ""));
     }
 
     @Test
@@ -71,7 +72,8 @@ class SwarmUnlockTest extends TestWithManager {
     void turnsAutolockOnAndShowsTheKey() throws IOException {
         answerKey("MUREKEY-1-k");
         answerAutolock(true);
-        assertThat(mure("swarm", "update", "--autolock")).isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n" + HOW, ""));
+        assertThat(mure("swarm", "update", "--autolock"))
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n" + HOW, ""));
         assertThat(SetAutolockRequest.parseFrom(manager.bodies("SetAutolock").getFirst()).getEnabled()).isTrue();
     }
 

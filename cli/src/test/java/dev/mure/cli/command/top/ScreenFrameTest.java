@@ -186,7 +186,8 @@ class ScreenFrameTest {
     void theChosenRowIsFollowedIntoAnotherGroupAndLeftWhenItIsGone() {
         ViewState importer = after(SampleCluster.sight(), "j", 10, 120).orElseThrow();
         ViewState opened = after(SampleCluster.sight(), "j enter", 10, 120).orElseThrow();
-        TopSnapshot mended = SampleCluster.sight(SampleCluster.news("services { id: 'importer' name: 'importer' group: GROUP_RUNS }"));
+        TopSnapshot mended = SampleCluster
+                .sight(SampleCluster.news("services { id: 'importer' name: 'importer' group: GROUP_RUNS }"));
         TopSnapshot removed = SampleCluster.sight(SampleCluster.news("removed_service_ids: 'importer'"));
 
         assertThat(chosen(text(new ScreenFrame(mended, importer, 10, 120).lines()))).isEqualTo("importer");
@@ -199,7 +200,8 @@ class ScreenFrameTest {
     void everySizeIsFilledAndNeverExceeded(String keys) {
         for (int rows : new int[]{1, 2, 3, 5, 24, 100}) {
             for (int columns : new int[]{2, 3, 5, 10, 20, 40, 80, 300}) {
-                assertThat(new ScreenFrame(SampleCluster.sight(), after(SampleCluster.sight(), keys, rows, columns).orElseThrow(), rows,
+                assertThat(new ScreenFrame(SampleCluster.sight(),
+                        after(SampleCluster.sight(), keys, rows, columns).orElseThrow(), rows,
                         columns).lines()).hasSize(rows).allMatch(line -> line.width() < columns);
             }
         }
@@ -227,7 +229,8 @@ class ScreenFrameTest {
     @Test
     void aLostManagerIsMentionedAfterTwoSecondsAndNoLongerWhenOneAnswers() {
         TopSnapshot lost = SampleCluster.sight().at(Duration.ofSeconds(1)).withLostManager("");
-        TopSnapshot later = lost.withLostManager("this manager is locked").at(Duration.ofSeconds(3)).withLostManager("");
+        TopSnapshot later =
+                lost.withLostManager("this manager is locked").at(Duration.ofSeconds(3)).withLostManager("");
 
         assertThat(screen(lost.at(Duration.ofMillis(2_900)), "", 24, 120)).startsWith("2 things are broken")
                 .contains("min-healthy: 2s left");
@@ -240,7 +243,9 @@ class ScreenFrameTest {
     @Test
     void soIsALostLeader() {
         WatchedCluster stale =
-                SampleCluster.sight(SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }")).cluster();
+                SampleCluster.sight(
+                        SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }"))
+                        .cluster();
         TopSnapshot first = SampleCluster.sight().withUpdate(stale);
 
         assertThat(first.stalenessWarning()).isEmpty();
@@ -259,7 +264,8 @@ class ScreenFrameTest {
             nodes: 1                   | Nothing runs yet.
             """)
     void theHeadingIsASentence(String cluster, String heading) {
-        assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build())).isEqualTo(heading);
+        assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build()))
+                .isEqualTo(heading);
     }
 
     @ParameterizedTest
@@ -269,7 +275,8 @@ class ScreenFrameTest {
             waiting: 25                    | ◌◌◌◌◌◌◌◌◌◌◌◌
             """)
     void manyCellsAreABarInWhichNoKindVanishes(String cells, String bar) {
-        assertThat(TaskGlyphs.of(SampleCluster.parse(Cells.newBuilder(), cells).build(), 24).print(false)).isEqualTo(bar);
+        assertThat(TaskGlyphs.of(SampleCluster.parse(Cells.newBuilder(), cells).build(), 24).print(false))
+                .isEqualTo(bar);
     }
 
     @ParameterizedTest

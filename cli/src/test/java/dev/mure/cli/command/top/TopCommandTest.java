@@ -3,9 +3,9 @@ package dev.mure.cli.command.top;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.GetClusterResponse;
 import java.io.IOException;
@@ -28,8 +28,9 @@ class TopCommandTest extends TestWithManager {
 
     @Test
     void printsTheWholePictureOnceAndWithoutColours() {
-        manager.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE.toBuilder().setMore(true).build(),
-                SampleCluster.news("services { id: 'z' name: 'zebra' group: GROUP_RUNS }"))));
+        manager.answer("WatchCluster",
+                StubHttpManager.openStream(List.of(SampleCluster.WHOLE.toBuilder().setMore(true).build(),
+                        SampleCluster.news("services { id: 'z' name: 'zebra' group: GROUP_RUNS }"))));
         manager.answer("GetUsage", SampleCluster.USAGE);
 
         CliRun run = mure("top");
@@ -43,7 +44,8 @@ class TopCommandTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"NO_COLOR, 1, false", "TERM, dumb, false", "NO_COLOR, '', true"})
     void coloursCanBeTurnedOff(String variable, String value, boolean coloured) {
-        manager.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE))).answer("GetUsage", SampleCluster.USAGE);
+        manager.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE))).answer("GetUsage",
+                SampleCluster.USAGE);
 
         CliRun run = CliRun.onTerminal(Map.of("MURE_HOST", manager.address(), variable, value), 100, "top", "--once");
 
@@ -58,7 +60,8 @@ class TopCommandTest extends TestWithManager {
             newer.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE)))
                     .refuse("GetUsage", 501, "unimplemented", "no such method");
 
-            CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address() + ',' + newer.address()), new FakeTime(), "top");
+            CliRun run =
+                    CliRun.of(Map.of("MURE_HOST", manager.address() + ',' + newer.address()), new FakeTime(), "top");
 
             assertThat(run.out()).contains("on 1 of 2 nodes.\n");
         }

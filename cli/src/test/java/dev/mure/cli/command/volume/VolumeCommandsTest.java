@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.NamedObject;
@@ -89,7 +89,8 @@ class VolumeCommandsTest {
     void namesTheNodesThatDeleteItLater() {
         manager.answer("RemoveVolume", RemoveVolumeResponse.newBuilder().addAwaitedNodes("n2").build());
         assertThat(CliRun.of(manager, "volume", "rm", "dbdata"))
-                .isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata is left on n2 until that is back: down\n"));
+                .isEqualTo(
+                        new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata is left on n2 until that is back: down\n"));
     }
 
     @Test
@@ -103,6 +104,7 @@ class VolumeCommandsTest {
     @Test
     void releases() {
         manager.answer("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
-        assertThat(CliRun.of(manager, "volume", "release", "dbdata")).isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", ""));
+        assertThat(CliRun.of(manager, "volume", "release", "dbdata"))
+                .isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", ""));
     }
 }

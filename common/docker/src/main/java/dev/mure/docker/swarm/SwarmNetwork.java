@@ -1,7 +1,7 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.v1.Label;
 import dev.mure.v1.Network;
 import java.util.List;
@@ -18,7 +18,8 @@ public record SwarmNetwork(String name, String driver, List<Label> labels, Netwo
                 .setSubnet(ranges.isEmpty() ? "" : ranges.getFirst().string("Subnet"))
                 .setInternal(json.isTrue("Internal"))
                 .setAttachable(json.isTrue("Attachable"))
-                .addAllOptions(json.labels("Options").stream().filter(option -> !option.getKey().startsWith(INTERNAL_OPTION_PREFIX))
+                .addAllOptions(json.labels("Options").stream()
+                        .filter(option -> !option.getKey().startsWith(INTERNAL_OPTION_PREFIX))
                         .toList())
                 .build();
         return new SwarmNetwork(json.string("Name"), json.string("Driver"), json.labels("Labels"), network,

@@ -1,7 +1,7 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.v1.Label;
 import java.util.List;
 

@@ -2,8 +2,8 @@ package dev.mure.docker.swarm;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.SpecReader;
 import dev.mure.v1.ServiceSpec;
 import java.util.HashSet;
@@ -42,7 +42,8 @@ public final class SwarmService {
         current = SpecReader.readService(spec.json()).spec();
         original = spec.json().deepCopy();
         parked = spec.object("Labels").has(LABEL);
-        JsonObjectReader parkingData = SwarmResponses.parseAsField(LABEL, spec.object("Labels").string(LABEL)).object(LABEL);
+        JsonObjectReader parkingData =
+                SwarmResponses.parseAsField(LABEL, spec.object("Labels").string(LABEL)).object(LABEL);
         returning = parkingData.isTrue("Returning");
         nodeIds = Stream.of(parkingData.string("Nodes").split(",")).filter(node -> !node.isEmpty()).toList();
         if (parked) {
@@ -76,7 +77,8 @@ public final class SwarmService {
         }
         for (JsonObjectReader port : ports) {
             for (JsonObjectReader assigned : published) {
-                if (port.number("PublishedPort") == 0 && portKey(port, "TargetPort").equals(portKey(assigned, "TargetPort"))
+                if (port.number("PublishedPort") == 0
+                        && portKey(port, "TargetPort").equals(portKey(assigned, "TargetPort"))
                         && usedPorts.add(portKey(assigned, "PublishedPort"))) {
                     port.json().addProperty("PublishedPort", assigned.number("PublishedPort"));
                 }

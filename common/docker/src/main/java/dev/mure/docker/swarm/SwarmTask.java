@@ -1,7 +1,7 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import java.util.Set;
 
 /**
@@ -12,11 +12,13 @@ import java.util.Set;
  */
 public record SwarmTask(String serviceId, long slot, String nodeId, String state, String desiredState, String error) {
 
-    private static final Set<String> TERMINAL_STATES = Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
+    private static final Set<String> TERMINAL_STATES =
+            Set.of("complete", "shutdown", "failed", "rejected", "remove", "orphaned");
 
     public static SwarmTask of(JsonObjectReader task) throws InvalidFieldException {
         JsonObjectReader status = task.object("Status");
-        return new SwarmTask(task.string("ServiceID"), task.number("Slot"), task.string("NodeID"), status.string("State"),
+        return new SwarmTask(task.string("ServiceID"), task.number("Slot"), task.string("NodeID"),
+                status.string("State"),
                 task.string("DesiredState"), status.string("Err"));
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.docker.swarm;
 
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.StackLabel;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,8 @@ public record UnreadableService(String name, String stack, List<String> networks
      * @throws InvalidFieldException the given cause if the service is parked, because a partly imported service must
      *     not be skipped
      */
-    public static UnreadableService of(JsonObjectReader service, InvalidFieldException cause) throws InvalidFieldException {
+    public static UnreadableService of(JsonObjectReader service, InvalidFieldException cause)
+            throws InvalidFieldException {
         JsonObjectReader spec = service.object("Spec");
         if (spec.object("Labels").has(SwarmService.LABEL)) {
             throw cause;

@@ -14,8 +14,10 @@ public final class SwarmMembership {
     /** @param command {@code init}, {@code join} or {@code leave} */
     public static String rejectionMessage(String command) {
         return switch (command) {
-            case "init" -> ALREADY_MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm init\" to create another.";
-            case "join" -> ALREADY_MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm join\" to join another.";
+            case "init" ->
+                    ALREADY_MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm init\" to create another.";
+            case "join" ->
+                    ALREADY_MEMBER + " Use \"mure swarm leave\" to leave it and \"mure swarm join\" to join another.";
             case "leave" -> "This node is part of a Mure swarm. Use \"mure swarm leave\" on the node to leave it.";
             default -> throw new IllegalArgumentException(command);
         };

@@ -115,7 +115,9 @@ final class CredentialHelper {
         }
         String username = fields.getOrDefault("Username", "");
         String secret = fields.getOrDefault("Secret", "");
-        return username.equals(TOKEN_USERNAME) ? new StoredLogin("", "", secret) : new StoredLogin(username, secret, "");
+        return username.equals(TOKEN_USERNAME)
+                ? new StoredLogin("", "", secret)
+                : new StoredLogin(username, secret, "");
     }
 
     private IOException failure(String reason) {

@@ -23,7 +23,8 @@ public final class RegistryName {
 
     /** True if the part before the first slash is a registry host; otherwise it is a user name. */
     static boolean isHost(String firstComponent) {
-        return firstComponent.indexOf('.') >= 0 || firstComponent.indexOf(':') >= 0 || firstComponent.equals("localhost")
+        return firstComponent.indexOf('.') >= 0 || firstComponent.indexOf(':') >= 0
+                || firstComponent.equals("localhost")
                 || firstComponent.chars().anyMatch(Character::isUpperCase);
     }
 

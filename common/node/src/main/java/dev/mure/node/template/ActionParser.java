@@ -43,7 +43,8 @@ final class ActionParser {
         if (position < source.length() && source.charAt(position) == '$') {
             String name = parseVariable();
             skipWhitespace();
-            if (source.startsWith(":=", position) || source.startsWith("=", position) || source.startsWith(",", position)) {
+            if (source.startsWith(":=", position) || source.startsWith("=", position)
+                    || source.startsWith(",", position)) {
                 return name;
             }
         }

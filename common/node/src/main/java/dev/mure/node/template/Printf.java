@@ -61,7 +61,8 @@ final class Printf {
         }
         String value = formatArgument(verb, precision);
         String padding =
-                (zeroPad && !leftAlign ? "0" : " ").repeat(Math.max(0, width - value.codePointCount(0, value.length())));
+                (zeroPad && !leftAlign ? "0" : " ")
+                        .repeat(Math.max(0, width - value.codePointCount(0, value.length())));
         output.append(leftAlign ? value + padding : padding + value);
     }
 

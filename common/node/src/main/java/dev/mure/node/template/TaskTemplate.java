@@ -170,8 +170,9 @@ public final class TaskTemplate {
     }
 
     private String requireContent(String kind, String target, Function<String, Optional<String>> contentByTarget) {
-        return contentByTarget.apply(target).orElseThrow(() -> new RenderException("its service has no " + kind + " with "
-        // Name the target only if it is a literal: a computed one may contain a secret.
-                + (source.contains('"' + target + '"') ? "the target " + target : "such a target")));
+        return contentByTarget.apply(target)
+                .orElseThrow(() -> new RenderException("its service has no " + kind + " with "
+                // Name the target only if it is a literal: a computed one may contain a secret.
+                        + (source.contains('"' + target + '"') ? "the target " + target : "such a target")));
     }
 }

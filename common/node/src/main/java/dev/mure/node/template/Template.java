@@ -30,7 +30,8 @@ public final class Template {
     /** The action that ended the most recent block: {@code else …} or {@code end}; empty at the end of the source. */
     private String terminator = "";
 
-    private Template(String source, @Nullable TemplateObject shape, Set<String> customFunctions, boolean expandsEscapes) {
+    private Template(String source, @Nullable TemplateObject shape, Set<String> customFunctions,
+            boolean expandsEscapes) {
         this.source = source;
         this.shape = shape;
         this.customFunctions = customFunctions;
@@ -130,7 +131,8 @@ public final class Template {
         String leftTrimmed = trimsNext ? text.stripLeading() : text;
         String trimmed = trims ? leftTrimmed.stripTrailing() : leftTrimmed;
         if (!trimmed.isEmpty()) {
-            block.add(new TemplateNode.Text(expandsEscapes ? trimmed.replace("\\t", "\t").replace("\\n", "\n") : trimmed));
+            block.add(new TemplateNode.Text(
+                    expandsEscapes ? trimmed.replace("\\t", "\t").replace("\\n", "\n") : trimmed));
         }
     }
 
@@ -165,7 +167,8 @@ public final class Template {
         String variable = parseDeclaration(action);
         Expression condition = action.parseRemainder();
         List<TemplateNode> thenBranch = keyword.equals("with") ? parseBodyWithNewDot(keyword) : parseBody(keyword);
-        return new TemplateNode.Conditional(variable, condition, keyword.equals("with"), thenBranch, parseElse(keyword));
+        return new TemplateNode.Conditional(variable, condition, keyword.equals("with"), thenBranch,
+                parseElse(keyword));
     }
 
     private TemplateNode parseRange(ActionParser action) {

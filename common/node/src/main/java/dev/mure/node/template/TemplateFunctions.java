@@ -27,7 +27,8 @@ final class TemplateFunctions {
     static void requireKnown(String name, Set<String> customFunctions) {
         if (!NAMES.contains(name) && !customFunctions.contains(name)) {
             throw new IllegalArgumentException("unknown function '" + name + "' (there are: "
-                    + Stream.concat(NAMES.stream(), customFunctions.stream()).distinct().sorted().collect(Collectors.joining(", "))
+                    + Stream.concat(NAMES.stream(), customFunctions.stream()).distinct().sorted()
+                            .collect(Collectors.joining(", "))
                     + ")");
         }
     }
@@ -52,7 +53,8 @@ final class TemplateFunctions {
             case "title" -> capitalize(stringArgument(function, arguments, 0));
             case "print" -> print(arguments, "");
             case "println" -> print(arguments, " ") + "\n";
-            case "printf" -> Printf.print(stringArgument(function, arguments, 0), arguments.subList(1, arguments.size()));
+            case "printf" ->
+                    Printf.print(stringArgument(function, arguments, 0), arguments.subList(1, arguments.size()));
             case "split" -> split(stringArgument(function, arguments, 0), stringArgument(function, arguments, 1));
             case "join" -> join(argument(function, arguments, 0), stringArgument(function, arguments, 1));
             case "truncate" -> {
@@ -114,7 +116,8 @@ final class TemplateFunctions {
         BigDecimal rightNumber = TemplateValues.toNumber(right);
         if (leftNumber == null || rightNumber == null) {
             throw new IllegalArgumentException(
-                    "'" + function + "' can't compare " + TemplateValues.format(left) + " with " + TemplateValues.format(right));
+                    "'" + function + "' can't compare " + TemplateValues.format(left) + " with "
+                            + TemplateValues.format(right));
         }
         return leftNumber.compareTo(rightNumber);
     }

@@ -52,7 +52,8 @@ interface TemplateNode {
      * @param variable the variable that receives the value; empty for none
      * @param rebindsDot true if the value becomes the dot inside the block, as in {@code with}
      */
-    record Conditional(String variable, Expression condition, boolean rebindsDot, List<TemplateNode> thenBranch, List<TemplateNode> elseBranch)
+    record Conditional(String variable, Expression condition, boolean rebindsDot, List<TemplateNode> thenBranch,
+            List<TemplateNode> elseBranch)
             implements
                 TemplateNode {
         @Override
@@ -73,7 +74,8 @@ interface TemplateNode {
      * @param key the variable that receives the index or key; empty for none
      * @param element the variable that receives the element; empty for none
      */
-    record Range(String key, String element, Expression collection, List<TemplateNode> body, List<TemplateNode> elseBranch) implements TemplateNode {
+    record Range(String key, String element, Expression collection, List<TemplateNode> body,
+            List<TemplateNode> elseBranch) implements TemplateNode {
         @Override
         public void write(TemplateScope scope, StringBuilder out) {
             Object value = collection.evaluate(scope);

@@ -50,7 +50,8 @@ class ImageNameTest {
     @Test
     void aHostIsToldFromAUserEverywhere() {
         assertThat(ImageName.parse("Registry/app:1").registry()).isEqualTo("Registry");
-        assertThat(ImageName.parse("Registry/app").hasSameRepository(ImageName.parse("docker.io/Registry/app"))).isFalse();
+        assertThat(ImageName.parse("Registry/app").hasSameRepository(ImageName.parse("docker.io/Registry/app")))
+                .isFalse();
         assertThat(ImageName.parse("team/app:1").registry()).isEqualTo(RegistryName.HUB);
     }
 }

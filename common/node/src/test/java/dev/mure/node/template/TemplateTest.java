@@ -63,7 +63,8 @@ class TemplateTest {
         "{{json `a\"b`}}|\"a\\\"b\""
     })
     void saysWhatGoSays(String template, String text) {
-        TemplateObject document = new TemplateObject().put("State", "paused").put("Count", 3).put("Args", List.of("a", "b"))
+        TemplateObject document = new TemplateObject().put("State", "paused").put("Count", 3)
+                .put("Args", List.of("a", "b"))
                 .put("Labels", Map.of("com.x", "y")).put("Delay", Duration.ofSeconds(90))
                 .put("Ports", List.of(new TemplateObject().put("Target", 80), new TemplateObject().put("Target", 443)))
                 .putOmitted("NoDelay", Duration.ZERO).putOmitted("Leader", false).putOmitted("None", null)
@@ -82,7 +83,8 @@ class TemplateTest {
         "{{$x}}|no variable $x"
     })
     void refusesWhatTheDataDoesNotHave(String template, String message) {
-        TemplateObject document = new TemplateObject().put("Name", "redis").putOmittedObject("Spec", new TemplateObject().put("Delay", 1));
+        TemplateObject document = new TemplateObject().put("Name", "redis").putOmittedObject("Spec",
+                new TemplateObject().put("Delay", 1));
 
         assertThatIllegalArgumentException().isThrownBy(() -> Template.parse(template).render(document))
                 .withMessage(message);

@@ -1,8 +1,8 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.TrustFailureReason;
 import dev.mure.trust.RootCertificate;
+import dev.mure.trust.TrustFailureReason;
 import dev.mure.v1.ConfirmCertificateRequest;
 import dev.mure.v1.ConfirmCertificateResponse;
 import dev.mure.v1.EnrolmentGrpc;

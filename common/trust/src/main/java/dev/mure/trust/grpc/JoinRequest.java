@@ -3,13 +3,13 @@ package dev.mure.trust.grpc;
 import com.google.protobuf.ByteString;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
-import dev.mure.trust.TrustFailureReason;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
+import dev.mure.trust.TrustFailureReason;
 import dev.mure.trust.WrongAuthorityException;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.EnrolmentGrpc;
@@ -65,9 +65,10 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
         Optional<FileLock> lock = directory.lock("certificates");
         while (lock.isEmpty()) {
             if (deadline.isExpired()) {
-                throw new EnrolmentRejectedException("another process on " + directory.path() + " has been asking for this"
-                        + " node's certificate for " + timeout.toSeconds()
-                        + " s: stop it, or wait until it is through");
+                throw new EnrolmentRejectedException(
+                        "another process on " + directory.path() + " has been asking for this"
+                                + " node's certificate for " + timeout.toSeconds()
+                                + " s: stop it, or wait until it is through");
             }
             Thread.sleep(RETRY_DELAY);
             lock = directory.lock("certificates");
@@ -76,7 +77,8 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
             CredentialFile file = new CredentialFile(directory);
             Optional<Credentials> stored = file.read();
             boolean outdated = file.isOutdatedBy(token);
-            Optional<JoinResult> usable = stored.filter(this::isSufficient).map(credentials -> new JoinResult(credentials, 0, 0));
+            Optional<JoinResult> usable =
+                    stored.filter(this::isSufficient).map(credentials -> new JoinResult(credentials, 0, 0));
             if (usable.isPresent() && !outdated) {
                 return usable.get();
             }
@@ -104,7 +106,8 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
     /**
      * @param unusable the stored credentials, if no manager would accept them
      */
-    private JoinResult enrollWithRetries(Optional<Credentials> stored, Optional<Credentials> unusable, CertificateEnroller enroller,
+    private JoinResult enrollWithRetries(Optional<Credentials> stored, Optional<Credentials> unusable,
+            CertificateEnroller enroller,
             Deadline deadline, Duration timeout)
             throws EnrolmentRejectedException, IOException, InterruptedException {
         unusable.ifPresent(credentials -> log.info("{}; asking for another one with the join token",
@@ -138,7 +141,8 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
         }
     }
 
-    private JoinResult enrollAt(CertificateEnroller enroller, Optional<Credentials> unusable, SslContext tls, String manager)
+    private JoinResult enrollAt(CertificateEnroller enroller, Optional<Credentials> unusable, SslContext tls,
+            String manager)
             throws IOException, InterruptedException {
         ManagedChannel channel = ManagerConnection.channelBuilder(manager, tls).build();
         try {

@@ -34,7 +34,8 @@ public final class ManagerConnection {
      */
     public static NettyChannelBuilder channelBuilder(String address, SslContext tls) {
         try {
-            return NettyChannelBuilder.forTarget(new URI(DNS_SCHEME, "", "/" + address, null).toString()).sslContext(tls);
+            return NettyChannelBuilder.forTarget(new URI(DNS_SCHEME, "", "/" + address, null).toString())
+                    .sslContext(tls);
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException(address + " is not HOST:PORT", e);
         }
@@ -116,7 +117,8 @@ public final class ManagerConnection {
                                 List.of(new EquivalentAddressGroup(List.copyOf(address.resolve())))))
                         .build());
             } catch (UnknownHostException e) {
-                resultListener.onError(Status.UNAVAILABLE.withDescription("unknown host " + address.host()).withCause(e));
+                resultListener
+                        .onError(Status.UNAVAILABLE.withDescription("unknown host " + address.host()).withCause(e));
             }
         }
 

@@ -1,8 +1,8 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.TrustFailureReason;
 import dev.mure.trust.CertificateEnroller;
+import dev.mure.trust.TrustFailureReason;
 import dev.mure.trust.UnknownKeyException;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.IssueCertificateRequest;
@@ -28,7 +28,8 @@ public final class ReissueCall {
      * @throws UnknownKeyException if the cluster has not recorded that key for the node
      * @throws IOException on any other failure, which a retry may resolve
      */
-    public static CertificateEnroller.IssuedCertificate send(Channel channel, String nodeId, byte[] request) throws IOException {
+    public static CertificateEnroller.IssuedCertificate send(Channel channel, String nodeId, byte[] request)
+            throws IOException {
         try {
             IssueCertificateResponse response = EnrolmentGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(RenewalCall.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

@@ -2,9 +2,9 @@ package dev.mure.trust.grpc;
 
 import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.UnknownKeyException;
 import io.grpc.ManagedChannel;

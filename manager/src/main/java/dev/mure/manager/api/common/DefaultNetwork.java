@@ -30,7 +30,8 @@ public record DefaultNetwork(Optional<String> name) {
     public DefaultNetwork ifUnsupportedOn(Collection<Node> nodes) {
         return new DefaultNetwork(name.filter(_ -> !nodes.isEmpty() && nodes.stream()
                 .map(Node::getDescription)
-                .noneMatch(description -> description.hasNetworks() && description.getNetworks().getTrouble().isEmpty())));
+                .noneMatch(
+                        description -> description.hasNetworks() && description.getNetworks().getTrouble().isEmpty())));
     }
 
     public ServiceSpec removeFrom(ServiceSpec spec) {

@@ -3,8 +3,8 @@ package dev.mure.manager.api.common;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
@@ -48,7 +48,8 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
     }
 
     /** True if a request with this id was already decided and its response is still recorded. */
-    public static <Q extends Message> boolean isRecorded(ClusterState pending, MethodDescriptor<Q, ?> method, Q request) {
+    public static <Q extends Message> boolean isRecorded(ClusterState pending, MethodDescriptor<Q, ?> method,
+            Q request) {
         RequestId id = idOf(request);
         return !id.getId().isEmpty() && pending.request(recordKey(methodName(method), id)).isPresent();
     }
@@ -67,9 +68,10 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
             return DecisionResult.unchanged(recordedResponse(recorded.get()));
         }
         if (id.getFirstIndex() != 0 && Long.compareUnsigned(id.getFirstIndex(), pending.requestHorizon()) < 0) {
-            throw new RejectedException(RejectedException.Kind.OUTCOME_UNKNOWN, "outcome unknown: this request was first tried at index "
-                    + Long.toUnsignedString(id.getFirstIndex())
-                    + " and answers that old are forgotten: look whether it took effect before sending it as a new one");
+            throw new RejectedException(RejectedException.Kind.OUTCOME_UNKNOWN,
+                    "outcome unknown: this request was first tried at index "
+                            + Long.toUnsignedString(id.getFirstIndex())
+                            + " and answers that old are forgotten: look whether it took effect before sending it as a new one");
         }
         DecisionResult<R> result = decision.decide(pending, nowMillis);
         RequestRecord record = RequestRecord.newBuilder()

@@ -19,15 +19,17 @@ import java.util.Comparator;
  *
  * @param createdVersion larger for newer tasks
  */
-public record PageCursor(String name, String id, int slot, long createdVersion, String taskId) implements Comparable<PageCursor> {
+public record PageCursor(String name, String id, int slot, long createdVersion,
+        String taskId) implements Comparable<PageCursor> {
 
     /** Tasks without a service sort last. */
-    private static final Comparator<PageCursor> ORDER = Comparator.comparing((PageCursor cursor) -> cursor.id().isEmpty())
-            .thenComparing(PageCursor::name)
-            .thenComparing(PageCursor::id)
-            .thenComparingInt(PageCursor::slot)
-            .thenComparing(PageCursor::createdVersion, Comparator.reverseOrder())
-            .thenComparing(PageCursor::taskId);
+    private static final Comparator<PageCursor> ORDER =
+            Comparator.comparing((PageCursor cursor) -> cursor.id().isEmpty())
+                    .thenComparing(PageCursor::name)
+                    .thenComparing(PageCursor::id)
+                    .thenComparingInt(PageCursor::slot)
+                    .thenComparing(PageCursor::createdVersion, Comparator.reverseOrder())
+                    .thenComparing(PageCursor::taskId);
 
     public static PageCursor of(String name, String id) {
         return new PageCursor(name, id, 0, 0, "");

@@ -37,9 +37,11 @@ public record ResultPage<V extends Message>(List<V> elements, String nextToken) 
      *
      * @param view converts an element to its API representation
      */
-    public static <T, V extends Message> ResultPage<V> of(Stream<T> list, Function<T, PageCursor> cursor, Function<T, V> view,
+    public static <T, V extends Message> ResultPage<V> of(Stream<T> list, Function<T, PageCursor> cursor,
+            Function<T, V> view,
             PageRequest request) throws RejectedException {
-        Optional<PageCursor> after = request.token.isEmpty() ? Optional.empty() : Optional.of(PageCursor.parse(request.token));
+        Optional<PageCursor> after =
+                request.token.isEmpty() ? Optional.empty() : Optional.of(PageCursor.parse(request.token));
         List<Positioned<T>> remaining = list.map(element -> new Positioned<>(cursor.apply(element), element))
                 .filter(positioned -> after.isEmpty() || positioned.cursor.compareTo(after.get()) > 0)
                 .sorted(Comparator.comparing(Positioned::cursor))
@@ -55,7 +57,8 @@ public record ResultPage<V extends Message>(List<V> elements, String nextToken) 
                                 + " pages with page_size")
                         .asRuntimeException();
             }
-            if (request.size != 0 && !page.isEmpty() && (page.size() == request.size || bytes > MessageChunks.MAX_BYTES)) {
+            if (request.size != 0 && !page.isEmpty()
+                    && (page.size() == request.size || bytes > MessageChunks.MAX_BYTES)) {
                 return new ResultPage<>(page, remaining.get(page.size() - 1).cursor.toToken());
             }
             page.add(message);

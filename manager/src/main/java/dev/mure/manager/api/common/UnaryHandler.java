@@ -12,7 +12,8 @@ import java.util.concurrent.TimeoutException;
 @FunctionalInterface
 public interface UnaryHandler<R> {
 
-    R handle() throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException, StatusException,
+    R handle()
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, TimeoutException, StatusException,
             InterruptedException;
 
     /** Runs the handler, and sends its response or the status for its exception. */

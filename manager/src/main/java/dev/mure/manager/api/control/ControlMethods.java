@@ -4,12 +4,12 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.manager.api.common.IdempotentRequest;
-import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Freshness;
+import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.Decisions;
@@ -119,7 +119,8 @@ public final class ControlMethods {
         read(method, (request, state) -> {
             ResultPage<V> page = handler.of(request, state);
             @SuppressWarnings("unchecked") // The builder builds a message of the response's own type.
-            R response = (R) responsePrototype.newBuilderForType().setField(elements, page.elements()).setField(nextPageToken, page.nextToken())
+            R response = (R) responsePrototype.newBuilderForType().setField(elements, page.elements())
+                    .setField(nextPageToken, page.nextToken())
                     .build();
             return response;
         });
@@ -130,8 +131,10 @@ public final class ControlMethods {
                 ((MethodDescriptor.PrototypeMarshaller<R>) method.getResponseMarshaller()).getMessagePrototype());
     }
 
-    public <Q extends Message, R extends Message> void unary(MethodDescriptor<Q, R> method, CustomHandler<Q, R> handler) {
-        add(method, ServerCalls.asyncUnaryCall((request, out) -> UnaryHandler.respond(out, () -> handler.handle(request))));
+    public <Q extends Message, R extends Message> void unary(MethodDescriptor<Q, R> method,
+            CustomHandler<Q, R> handler) {
+        add(method,
+                ServerCalls.asyncUnaryCall((request, out) -> UnaryHandler.respond(out, () -> handler.handle(request))));
     }
 
     public <Q, R> void add(MethodDescriptor<Q, R> method, ServerCallHandler<Q, R> handler) {

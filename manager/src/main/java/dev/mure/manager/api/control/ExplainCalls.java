@@ -64,7 +64,8 @@ public final class ExplainCalls implements ControlMethods.MethodGroup {
     private Optional<ClusterState> tryLinearizableRead() throws StatusException, InterruptedException {
         Duration timeout = LeaderForwarding.timeLeft().dividedBy(2);
         try {
-            return Optional.of(reads.linearizable(timeout.compareTo(LEADER_WAIT_TIMEOUT) < 0 ? timeout : LEADER_WAIT_TIMEOUT));
+            return Optional
+                    .of(reads.linearizable(timeout.compareTo(LEADER_WAIT_TIMEOUT) < 0 ? timeout : LEADER_WAIT_TIMEOUT));
         } catch (StatusException e) {
             if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                 throw e;

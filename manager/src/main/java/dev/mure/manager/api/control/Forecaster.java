@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control;
 
 import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -51,8 +51,9 @@ public final class Forecaster {
      */
     public <A> DryRun<A> dryRun(Decision<A> decision)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        PendingSnapshot snapshot = decisions.commit((pending, now) -> DecisionResult.unchanged(new PendingSnapshot(pending, now)),
-                LeaderForwarding.timeLeft());
+        PendingSnapshot snapshot =
+                decisions.commit((pending, now) -> DecisionResult.unchanged(new PendingSnapshot(pending, now)),
+                        LeaderForwarding.timeLeft());
         return new DryRun<>(snapshot.state, snapshot.nowMillis, decision.decide(snapshot.state, snapshot.nowMillis));
     }
 
@@ -68,7 +69,8 @@ public final class Forecaster {
         }
         Deadline deadline = Deadline.after(MAX_PLAN_TIME);
         FutureTask<R> work =
-                new FutureTask<>(() -> plan.apply(() -> !deadline.isExpired() && !Thread.currentThread().isInterrupted()));
+                new FutureTask<>(
+                        () -> plan.apply(() -> !deadline.isExpired() && !Thread.currentThread().isInterrupted()));
         try {
             Thread.ofPlatform().daemon().name("plan").start(work);
             return work.get();

@@ -39,9 +39,10 @@ public final class ObjectLookup {
     /** Returns the revision with this number. */
     public static Revision revision(ClusterState state, Service service, long number) throws RejectedException {
         return state.revision(service.getId(), number)
-                .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, "service " + service.getName()
-                        + " has no revision " + Long.toUnsignedString(number) + ": those kept are "
-                        + formatRetainedRevisions(state, service)));
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND,
+                        "service " + service.getName()
+                                + " has no revision " + Long.toUnsignedString(number) + ": those kept are "
+                                + formatRetainedRevisions(state, service)));
     }
 
     /** Formats the numbers of the retained revisions. */
@@ -90,7 +91,8 @@ public final class ObjectLookup {
         return requireSingle(matchingNodes(state, reference), reference);
     }
 
-    private static <T> T resolve(String kind, String reference, Optional<T> exact, Stream<T> candidates, Function<T, String> id)
+    private static <T> T resolve(String kind, String reference, Optional<T> exact, Stream<T> candidates,
+            Function<T, String> id)
             throws RejectedException {
         requireReference(kind, reference);
         if (exact.isPresent()) {
@@ -137,7 +139,8 @@ public final class ObjectLookup {
     }
 
     private static RejectedException notFound(String kind, String reference) {
-        return new RejectedException(RejectedException.Kind.NOT_FOUND, kind + ' ' + formatReference(reference) + " not found");
+        return new RejectedException(RejectedException.Kind.NOT_FOUND,
+                kind + ' ' + formatReference(reference) + " not found");
     }
 
     private static RejectedException ambiguous(String kind, String reference, int matches, String advice) {

@@ -58,7 +58,8 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
         if (!request.getStack().isEmpty()) {
             RequestChecks.require(request.getTarget().isEmpty(), "target: a stack is given as well: say one of them");
             if (servicesOf(state, request.getStack()).isEmpty()) {
-                throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such stack: " + ObjectLookup.formatReference(request.getStack()));
+                throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                        "no such stack: " + ObjectLookup.formatReference(request.getStack()));
             }
             return new TaskLogs.Selection(current -> servicesOf(current, request.getStack()), Optional.empty());
         }
@@ -99,7 +100,8 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
             return ObjectLookup.service(state, target);
         } catch (RejectedException e) {
             throw e.kind() == RejectedException.Kind.NOT_FOUND
-                    ? new RejectedException(RejectedException.Kind.NOT_FOUND, "no such task or service: " + ObjectLookup.formatReference(target))
+                    ? new RejectedException(RejectedException.Kind.NOT_FOUND,
+                            "no such task or service: " + ObjectLookup.formatReference(target))
                     : e;
         }
     }
@@ -109,7 +111,8 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
         Optional<Task> explicit = findTask(state, target);
         if (explicit.isPresent()) {
             if (!isRunning(explicit.get())) {
-                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "task " + explicit.get().getId() + " is not running");
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "task " + explicit.get().getId() + " is not running");
             }
             return explicit.get();
         }

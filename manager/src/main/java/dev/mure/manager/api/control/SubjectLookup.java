@@ -77,8 +77,9 @@ public final class SubjectLookup {
             case 0 -> throw new RejectedException(RejectedException.Kind.NOT_FOUND,
                     "no such service, stack, node or task: " + ObjectLookup.formatReference(reference));
             case 1 -> matches.getFirst();
-            default -> throw new RejectedException(RejectedException.Kind.INVALID, ObjectLookup.formatReference(reference) + " is ambiguous ("
-                    + matches.size() + " matches found): use a name or a longer part of the id");
+            default -> throw new RejectedException(RejectedException.Kind.INVALID,
+                    ObjectLookup.formatReference(reference) + " is ambiguous ("
+                            + matches.size() + " matches found): use a name or a longer part of the id");
         };
     }
 

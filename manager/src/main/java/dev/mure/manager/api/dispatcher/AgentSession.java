@@ -7,8 +7,8 @@ import dev.mure.manager.api.dispatcher.PendingChanges.Scope;
 import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.manager.planning.NeededImages;
 import dev.mure.manager.planning.storage.PredecessorNodes;
-import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentAnswer;
@@ -319,7 +319,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             sendMembership(state);
             send(assignments.changes(state));
             recordComparison(state);
-        } else if (scope instanceof Scope.Tasks(ClusterState changedState, Set<String> ids) && changedState.index() > comparedIndex) {
+        } else if (scope instanceof Scope.Tasks(ClusterState changedState, Set<String> ids)
+                && changedState.index() > comparedIndex) {
             send(assignments.changes(changedState, ids));
         }
     }
@@ -390,7 +391,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         ClusterState state = applied.current();
         List<TaskObservation> known = report.getObservationsList()
                 .stream()
-                .filter(observation -> state.task(observation.getTaskId()).filter(task -> task.getNodeId().equals(nodeId))
+                .filter(observation -> state.task(observation.getTaskId())
+                        .filter(task -> task.getNodeId().equals(nodeId))
                         .isPresent())
                 .map(observation -> observation.toBuilder().setStatus(truncate(observation.getStatus())).build())
                 .toList();
@@ -403,7 +405,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private static String truncate(String text) {
-        return text.length() <= MAX_MESSAGE_LENGTH ? text : text.substring(0, text.offsetByCodePoints(0, MAX_MESSAGE_LENGTH / 2)) + '…';
+        return text.length() <= MAX_MESSAGE_LENGTH
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, MAX_MESSAGE_LENGTH / 2)) + '…';
     }
 
     private void sendAcknowledgement() {

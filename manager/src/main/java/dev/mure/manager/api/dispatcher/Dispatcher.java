@@ -2,10 +2,10 @@ package dev.mure.manager.api.dispatcher;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.AgentReporter;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
-import dev.mure.manager.api.common.AgentReporter;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.AgentAnswer;
@@ -52,7 +52,8 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
      * @param ids the source of session ids
      * @param nanoTime monotonic time in nanoseconds
      */
-    public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports, IdSource ids,
+    public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports,
+            IdSource ids,
             LongSupplier nanoTime) {
         this.applied = applied;
         this.ids = ids;

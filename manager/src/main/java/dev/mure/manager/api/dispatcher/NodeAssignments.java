@@ -3,8 +3,8 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskName;
@@ -86,7 +86,8 @@ final class NodeAssignments {
         List<FileContent> changes = files.changes(state, tasks);
         return changes.isEmpty()
                 ? List.of()
-                : MessageChunks.of(changes, Integer.MAX_VALUE).stream().map(chunk -> newMessage(state).addAllFiles(chunk)).toList();
+                : MessageChunks.of(changes, Integer.MAX_VALUE).stream()
+                        .map(chunk -> newMessage(state).addAllFiles(chunk)).toList();
     }
 
     /** Returns the differences from the assignments already sent; empty if there are none. */
@@ -196,7 +197,8 @@ final class NodeAssignments {
             state.service(task.getServiceId()).map(Service::getLabelsList).ifPresent(assignment::addAllServiceLabels);
             assignment.setNodeHostname(ExpandedSpec.nodeHostname(state, task));
         }
-        if (TaskStates.isDesired(task) && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
+        if (TaskStates.isDesired(task)
+                && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
             ServiceLogins.find(state, task.getServiceId(), assignment.getSpec().getContainer().getImage())
                     .ifPresent(assignment::setRegistryLogin);
         }

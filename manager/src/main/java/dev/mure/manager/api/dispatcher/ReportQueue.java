@@ -130,11 +130,13 @@ final class ReportQueue {
      * @param problem empty if the problem is resolved
      */
     void reportProblem(Reporter reporter, String problem) {
-        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).problem = Optional.of(problem));
+        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).problem =
+                Optional.of(problem));
     }
 
     void observeContainers(Reporter reporter, AttachedContainers containers) {
-        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).containers = Optional.of(containers));
+        update(() -> observed.computeIfAbsent(reporter, key -> new PendingObservations()).containers =
+                Optional.of(containers));
     }
 
     /** Queues the agent's acknowledgement of the routes at the given state index. */
@@ -254,7 +256,8 @@ final class ReportQueue {
             }
         }
         List<SentObservations> sent = new ArrayList<>();
-        for (Iterator<Map.Entry<Reporter, PendingObservations>> iterator = observed.entrySet().iterator(); iterator.hasNext()
+        for (Iterator<Map.Entry<Reporter, PendingObservations>> iterator = observed.entrySet().iterator(); iterator
+                .hasNext()
                 && bytes < MAX_BYTES;) {
             Map.Entry<Reporter, PendingObservations> session = iterator.next();
             List<TaskObservation> observations = new ArrayList<>();
@@ -274,8 +277,10 @@ final class ReportQueue {
             Optional<AttachedContainers> containers = session.getValue().containers;
             session.getValue().containers = Optional.empty();
             bytes += containers.map(AttachedContainers::getSerializedSize).orElse(0);
-            sent.add(new SentObservations(session.getKey(), observations, volumes, session.getValue().sequence, problem, routesIndex));
-            if (!observations.isEmpty() || !volumes.isEmpty() || problem.isPresent() || routesIndex > 0 || containers.isPresent()) {
+            sent.add(new SentObservations(session.getKey(), observations, volumes, session.getValue().sequence, problem,
+                    routesIndex));
+            if (!observations.isEmpty() || !volumes.isEmpty() || problem.isPresent() || routesIndex > 0
+                    || containers.isPresent()) {
                 NodeObservations.Builder observation = NodeObservations.newBuilder()
                         .setNodeId(session.getKey().nodeId())
                         .setSessionId(session.getKey().id())
@@ -325,13 +330,15 @@ final class ReportQueue {
             for (SentObservations sent : batch.sent) {
                 PendingObservations session = observed.computeIfAbsent(sent.reporter, key -> new PendingObservations());
                 session.sequence = Math.max(session.sequence, sent.sequence);
-                sent.observations.forEach(observation -> session.tasks.putIfAbsent(observation.getTaskId(), observation));
+                sent.observations
+                        .forEach(observation -> session.tasks.putIfAbsent(observation.getTaskId(), observation));
                 sent.volumes.forEach(observation -> session.volumes.putIfAbsent(observation.getName(), observation));
                 session.problem = session.problem.or(() -> sent.problem);
                 session.ackedRoutesIndex = Math.max(session.ackedRoutesIndex, sent.ackedRoutesIndex);
             }
             batch.lost.forEach(loss -> lost.putIfAbsent(loss.getNodeId(), loss));
-            long delayNanos = Math.max(MIN_RETRY_DELAY.toNanos(), Math.min(MAX_RETRY_DELAY.toNanos(), retryDelay.toNanos() * 2));
+            long delayNanos =
+                    Math.max(MIN_RETRY_DELAY.toNanos(), Math.min(MAX_RETRY_DELAY.toNanos(), retryDelay.toNanos() * 2));
             retryDelay = Duration.of(delayNanos, TimeUnit.NANOSECONDS.toChronoUnit());
             backoffStartNanos = nanoTime.getAsLong();
             backingOff = true;

@@ -3,8 +3,8 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.planning.network.NetworkLayouts;
-import dev.mure.manager.planning.traffic.RouteSnapshot;
 import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.RouteSnapshot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.NodeDescription;
@@ -73,11 +73,13 @@ final class RouteCache {
             return Optional.empty();
         }
         int level = FeatureLevel.of(agent.getFeatureLevel());
-        return Optional.of(snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level), _ -> new Update(snapshot.version,
-                sent.equals(Version.NONE)
-                        ? routesForLevel(snapshot.version, level).fullSync(snapshot.index)
-                        : routesForLevel(snapshot.version, level).diffFrom(routesForLevel(sent, level), snapshot.index,
-                                level >= TARGET_CHANGES_LEVEL))));
+        return Optional.of(snapshot.updates.computeIfAbsent(new UpdateKey(sent.index, level),
+                _ -> new Update(snapshot.version,
+                        sent.equals(Version.NONE)
+                                ? routesForLevel(snapshot.version, level).fullSync(snapshot.index)
+                                : routesForLevel(snapshot.version, level).diffFrom(routesForLevel(sent, level),
+                                        snapshot.index,
+                                        level >= TARGET_CHANGES_LEVEL))));
     }
 
     private static RouteSnapshot routesForLevel(Version version, int level) {

@@ -85,7 +85,8 @@ final class SessionAdmission {
                 .filter(other -> !process.isEmpty() && !other.getProcess().isEmpty()
                         && !other.getProcess().equals(process))
                 .map(other -> SessionRegistry.tryAnother("another agent with this data directory is at work on "
-                        + other.getHostname() + ": if this directory is a copy of that one's, stop this agent, empty the"
+                        + other.getHostname()
+                        + ": if this directory is a copy of that one's, stop this agent, empty the"
                         + " directory and join as a new node; else"));
     }
 
@@ -120,7 +121,8 @@ final class SessionAdmission {
         boolean behind = hello.getClusterEpoch() > epoch
                 || (hello.getClusterEpoch() == epoch && hello.getAppliedIndex() > state.index());
         if (state.cluster().isEmpty() || behind) {
-            return Optional.of(SessionRegistry.tryAnother("this manager has applied less than the agent was told before"));
+            return Optional
+                    .of(SessionRegistry.tryAnother("this manager has applied less than the agent was told before"));
         }
         return leadership.leaderId().isEmpty()
                 ? Optional.of(SessionRegistry.tryAnother("this manager knows no leader"))

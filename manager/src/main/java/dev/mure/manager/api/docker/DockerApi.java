@@ -78,8 +78,9 @@ public final class DockerApi {
                     "client version " + version + " is too new. Maximum supported API version is " + VERSION);
         }
         if (minor < ApiVersions.OLDEST_MINOR) {
-            throw new DockerApiException(400, "client version " + version + " is too old. Minimum supported API version is 1."
-                    + ApiVersions.OLDEST_MINOR + ", please upgrade your client to a newer version");
+            throw new DockerApiException(400,
+                    "client version " + version + " is too old. Minimum supported API version is 1."
+                            + ApiVersions.OLDEST_MINOR + ", please upgrade your client to a newer version");
         }
         return Optional.of(segments);
     }

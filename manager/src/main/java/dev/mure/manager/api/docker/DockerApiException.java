@@ -33,7 +33,8 @@ public final class DockerApiException extends Exception {
             case RESOURCE_EXHAUSTED -> rpcError(429, status.getCode(), description);
             case UNIMPLEMENTED -> rpcError(501, status.getCode(), description);
             case UNAVAILABLE -> rpcError(503, status.getCode(), description);
-            case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, INTERNAL, DATA_LOSS -> rpcError(500, status.getCode(), description);
+            case OK, CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, INTERNAL, DATA_LOSS ->
+                    rpcError(500, status.getCode(), description);
         };
     }
 

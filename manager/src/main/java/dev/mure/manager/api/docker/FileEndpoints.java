@@ -1,9 +1,9 @@
 package dev.mure.manager.api.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.FileDocument;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateFileRequest;
@@ -98,7 +98,8 @@ final class FileEndpoints {
         JsonObjectReader fields = request.fields();
         FileView current = find(request, false);
         if (fields.has("Name") && !fields.string("Name").equals(current.getName())) {
-            throw new DockerApiException(400, "rpc error: code = InvalidArgument desc = only updates to Labels are allowed");
+            throw new DockerApiException(400,
+                    "rpc error: code = InvalidArgument desc = only updates to Labels are allowed");
         }
         UpdateFileRequest.Builder update = UpdateFileRequest.newBuilder()
                 .setRequest(requestIds.next())
@@ -131,7 +132,8 @@ final class FileEndpoints {
 
     private DockerResponse remove(DockerRequest request) throws DockerApiException {
         request.call(ControlGrpc.getRemoveFileMethod(),
-                RemoveFileRequest.newBuilder().setRequest(requestIds.next()).setKind(kind).setFile(request.id()).build());
+                RemoveFileRequest.newBuilder().setRequest(requestIds.next()).setKind(kind).setFile(request.id())
+                        .build());
         return DockerResponse.empty(204);
     }
 }

@@ -74,7 +74,8 @@ record IngressAddresses(SortedMap<String, String> byNode) {
 
     TemplateObject addTo(TemplateObject document, Task task, ServiceView service) {
         String address = byNode.get(task.getNodeId());
-        if (address == null || !publishesWithoutNetwork(service) || task.getAddressesCount() > 0 || TaskStates.isTerminal(task)) {
+        if (address == null || !publishesWithoutNetwork(service) || task.getAddressesCount() > 0
+                || TaskStates.isTerminal(task)) {
             return document;
         }
         TemplateObject network = new TemplateObject().put("ID", NETWORK).put("Spec", new TemplateObject()

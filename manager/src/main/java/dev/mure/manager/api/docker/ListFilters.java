@@ -74,10 +74,12 @@ record ListFilters(Map<String, List<String>> values) {
      */
     Predicate<String> patterns(String key) throws DockerApiException {
         if (of(key).stream().mapToDouble(ListFilters::expandedLength).sum() > MAX_EXPANDED_LENGTH) {
-            throw new DockerApiException(400, "invalid filter '" + key + "': too large: use fewer or smaller repetitions");
+            throw new DockerApiException(400,
+                    "invalid filter '" + key + "': too large: use fewer or smaller repetitions");
         }
         List<Pattern> patterns = of(key).stream().flatMap(ListFilters::compile).toList();
-        return text -> matches(key, text::equals) || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
+        return text -> matches(key, text::equals)
+                || patterns.stream().anyMatch(pattern -> pattern.matcher(text).find());
     }
 
     /**

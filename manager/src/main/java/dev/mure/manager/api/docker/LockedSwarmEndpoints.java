@@ -11,17 +11,19 @@ import java.util.List;
 final class LockedSwarmEndpoints {
 
     /** Clients print this message verbatim, so it names Docker's own command. */
-    private static final String LOCKED_MESSAGE = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
-            + " \"docker swarm unlock\" to unlock it.";
+    private static final String LOCKED_MESSAGE =
+            "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+                    + " \"docker swarm unlock\" to unlock it.";
 
     void addTo(DockerRouter router) {
-        router.add("GET", "info", _ -> DockerResponse.json(SystemEndpoints.hostInfo(Node.getDefaultInstance()).put("Swarm",
-                new TemplateObject()
-                        .put("NodeID", "")
-                        .put("LocalNodeState", "locked")
-                        .put("ControlAvailable", false)
-                        .put("Error", LOCKED_MESSAGE)
-                        .put("RemoteManagers", null))))
+        router.add("GET", "info",
+                _ -> DockerResponse.json(SystemEndpoints.hostInfo(Node.getDefaultInstance()).put("Swarm",
+                        new TemplateObject()
+                                .put("NodeID", "")
+                                .put("LocalNodeState", "locked")
+                                .put("ControlAvailable", false)
+                                .put("Error", LOCKED_MESSAGE)
+                                .put("RemoteManagers", null))))
                 .add("POST", "swarm/unlock", LockedSwarmEndpoints::unlock);
         for (String method : List.of("GET", "POST", "DELETE", "PUT", "HEAD")) {
             router.add(method, "**", _ -> {

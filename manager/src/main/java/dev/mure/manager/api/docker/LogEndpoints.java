@@ -46,7 +46,8 @@ final class LogEndpoints {
                     GetServiceRequest.newBuilder().setService(request.id()).build())
                     .getService().getSpec().getTask().getContainer().getTty();
             return read(request, tty);
-        }).add("GET", "tasks/*/logs", request -> read(request, TaskEndpoints.find(request).getSpec().getContainer().getTty()));
+        }).add("GET", "tasks/*/logs",
+                request -> read(request, TaskEndpoints.find(request).getSpec().getContainer().getTty()));
     }
 
     /**
@@ -58,7 +59,8 @@ final class LogEndpoints {
         if (!stdout && !stderr) {
             throw new DockerApiException(400, "Bad parameters: you must choose at least one stream");
         }
-        ReadLogsRequest logsRequest = ReadLogsRequest.newBuilder().setTarget(request.id()).setRange(range(request)).build();
+        ReadLogsRequest logsRequest =
+                ReadLogsRequest.newBuilder().setTarget(request.id()).setRange(range(request)).build();
         LogOptions options =
                 new LogOptions(stdout, stderr, request.isTrue("timestamps"), request.isTrue("details"), tty);
         return new DockerResponse.Streamed(
@@ -88,7 +90,8 @@ final class LogEndpoints {
         return range.build();
     }
 
-    private static void streamLogs(DockerRequest request, ReadLogsRequest logsRequest, LogOptions options, DockerResponse.Sink sink)
+    private static void streamLogs(DockerRequest request, ReadLogsRequest logsRequest, LogOptions options,
+            DockerResponse.Sink sink)
             throws IOException {
         Map<String, String> sourceDetailsByTask = new HashMap<>();
         List<String> errors = new ArrayList<>();
@@ -98,11 +101,13 @@ final class LogEndpoints {
             while (responses.hasNext()) {
                 ReadLogsResponse response = responses.next();
                 switch (response.getKindCase()) {
-                    case SOURCE -> sourceDetailsByTask.put(response.getSource().getTaskId(), sourceDetails(response.getSource()));
+                    case SOURCE -> sourceDetailsByTask.put(response.getSource().getTaskId(),
+                            sourceDetails(response.getSource()));
                     case LOG -> {
                         for (LogLine line : response.getLog().getLog().getLinesList()) {
                             if (options.includes(line)) {
-                                sink.write(frame(line, sourceDetailsByTask.getOrDefault(response.getLog().getTaskId(), ""), options));
+                                sink.write(frame(line,
+                                        sourceDetailsByTask.getOrDefault(response.getLog().getTaskId(), ""), options));
                             }
                         }
                     }
@@ -158,7 +163,8 @@ final class LogEndpoints {
     }
 
     private static byte[] frame(byte kind, byte[] payload) {
-        return ByteBuffer.allocate(FRAME_HEADER_BYTES + payload.length).put(kind).put(new byte[3]).putInt(payload.length)
+        return ByteBuffer.allocate(FRAME_HEADER_BYTES + payload.length).put(kind).put(new byte[3])
+                .putInt(payload.length)
                 .put(payload).array();
     }
 }

@@ -34,7 +34,8 @@ final class LongPoll {
         DockerResponse get(Consistency consistency) throws DockerApiException;
     }
 
-    static DockerResponse respond(DockerRequest request, String service, ResponseSupplier supplier) throws DockerApiException {
+    static DockerResponse respond(DockerRequest request, String service, ResponseSupplier supplier)
+            throws DockerApiException {
         if (request.pollState().isFirstPoll()) {
             return respondNow(request, supplier);
         }
@@ -61,7 +62,8 @@ final class LongPoll {
         return respondNow(request, supplier);
     }
 
-    private static DockerResponse respondNow(DockerRequest request, ResponseSupplier supplier) throws DockerApiException {
+    private static DockerResponse respondNow(DockerRequest request, ResponseSupplier supplier)
+            throws DockerApiException {
         DockerResponse response = supplier.get(Consistency.CONSISTENCY_LINEARIZABLE);
         boolean _ = request.pollState().recordAndCheckUnchanged(response);
         return response;

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.docker;
 
 import dev.mure.docker.DockerText;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.NetworkDocument;
 import dev.mure.node.AddressRange;
 import dev.mure.node.template.TemplateObject;
@@ -141,7 +141,8 @@ final class NetworkEndpoints {
      * Validates settings that are stored only to be returned. Clients fail to read a network list in which one of them
      * is not a valid address.
      */
-    private static Optional<SentAddressing> parseAddressing(JsonObjectReader range) throws DockerApiException, InvalidFieldException {
+    private static Optional<SentAddressing> parseAddressing(JsonObjectReader range)
+            throws DockerApiException, InvalidFieldException {
         SentAddressing sent = SentAddressing.newBuilder()
                 .setGateway(range.string("Gateway"))
                 .setIpRange(range.string("IPRange"))

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.docker;
 
 import dev.mure.docker.DockerText;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.NodeDocument;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.NodeIp;
@@ -56,7 +56,8 @@ final class NodeEndpoints {
             if (filters.matches("id", node.getId()::startsWith) && filters.matches("name", node.getName()::startsWith)
                     && filters.matchesLabels("node.label", node.getLabelsList())
                     && filters.matchesLabels("label", node.getDescription().getEngineLabelsList())
-                    && filters.matchesIgnoreCase("role", role(node)) && filters.matchesIgnoreCase("membership", "accepted")) {
+                    && filters.matchesIgnoreCase("role", role(node))
+                    && filters.matchesIgnoreCase("membership", "accepted")) {
                 documents.add(document(view));
             }
         }
@@ -108,7 +109,8 @@ final class NodeEndpoints {
                 .findFirst()
                 .orElseThrow(() -> new DockerApiException(404, "node " + reference + " not found"));
         if (matches.size() > 1) {
-            throw new DockerApiException(400, "node " + reference + " is ambiguous (" + matches.size() + " matches found)");
+            throw new DockerApiException(400,
+                    "node " + reference + " is ambiguous (" + matches.size() + " matches found)");
         }
         return matches.getFirst();
     }
@@ -138,7 +140,8 @@ final class NodeEndpoints {
             update.setRole(switch (role) {
                 case "manager" -> CertificateRole.CERTIFICATE_ROLE_MANAGER;
                 case "worker" -> CertificateRole.CERTIFICATE_ROLE_WORKER;
-                default -> throw new DockerApiException(400, "invalid role \"" + role + "\": expected manager or worker");
+                default ->
+                        throw new DockerApiException(400, "invalid role \"" + role + "\": expected manager or worker");
             });
         }
         request.call(ControlGrpc.getUpdateNodeMethod(), update.build());

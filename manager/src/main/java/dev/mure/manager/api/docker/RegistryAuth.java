@@ -1,7 +1,7 @@
 package dev.mure.manager.api.docker;
 
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.RegistryLogin;
 import java.nio.charset.StandardCharsets;
@@ -14,11 +14,13 @@ final class RegistryAuth {
     private RegistryAuth() {}
 
     /** Returns the login for the image's registry; empty if the header is absent or has no credentials. */
-    static Optional<RegistryLogin> of(DockerRequest request, String image) throws DockerApiException, InvalidFieldException {
+    static Optional<RegistryLogin> of(DockerRequest request, String image)
+            throws DockerApiException, InvalidFieldException {
         if (request.registryLogin().isEmpty()) {
             return Optional.empty();
         }
-        JsonObjectReader fields = new JsonObjectReader(DockerRequest.parseObject(decode(request.registryLogin()), "X-Registry-Auth header"));
+        JsonObjectReader fields = new JsonObjectReader(
+                DockerRequest.parseObject(decode(request.registryLogin()), "X-Registry-Auth header"));
         RegistryLogin login = RegistryLogin.newBuilder()
                 .setRegistry(ImageName.parse(image).registry())
                 .setUsername(fields.string("username"))

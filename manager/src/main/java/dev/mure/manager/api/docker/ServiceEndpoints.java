@@ -140,7 +140,8 @@ final class ServiceEndpoints {
      * Drops the platforms if a manager is too old for them. The Docker client adds the image's platforms automatically,
      * and an older leader would reject the spec.
      */
-    private static ServiceSpec withoutUnsupportedPlatforms(DockerRequest request, ServiceSpec spec) throws DockerApiException {
+    private static ServiceSpec withoutUnsupportedPlatforms(DockerRequest request, ServiceSpec spec)
+            throws DockerApiException {
         if (spec.getTask().getPlacement().getPlatformsCount() == 0 || NodeEndpoints.listAll(request).stream()
                 .map(NodeView::getNode)
                 .noneMatch(node -> node.hasManager() && node.getManager().getFeatureLevel() < PLATFORMS_LEVEL)) {

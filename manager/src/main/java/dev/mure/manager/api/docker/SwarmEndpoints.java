@@ -2,8 +2,8 @@ package dev.mure.manager.api.docker;
 
 import com.google.protobuf.Duration;
 import dev.mure.docker.DockerText;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.SwarmSettings;
 import dev.mure.node.docker.SwarmMembership;
 import dev.mure.node.template.TemplateObject;
@@ -96,7 +96,8 @@ final class SwarmEndpoints {
                                 new TemplateObject().put("TaskHistoryRetentionLimit", cluster.getTaskHistoryLimit()))
                         .put("Raft", new TemplateObject().put("ElectionTick", 10).put("HeartbeatTick", 1))
                         .put("Dispatcher",
-                                new TemplateObject().put("HeartbeatPeriod", DockerText.of(cluster.getHeartbeatPeriod())))
+                                new TemplateObject().put("HeartbeatPeriod",
+                                        DockerText.of(cluster.getHeartbeatPeriod())))
                         .put("CAConfig",
                                 new TemplateObject().put("NodeCertExpiry", DockerText.of(lifetime)))
                         .put("TaskDefaults", new TemplateObject())

@@ -63,7 +63,8 @@ final class SystemEndpoints {
         String digest = request.call(ControlGrpc.getLookUpImageMethod(), lookup.build()).getDigest();
         return DockerResponse.json(digest.isEmpty()
                 ? Map.of()
-                : new TemplateObject().put("Descriptor", new TemplateObject().put("digest", digest)).put("Platforms", List.of()));
+                : new TemplateObject().put("Descriptor", new TemplateObject().put("digest", digest)).put("Platforms",
+                        List.of()));
     }
 
     /**
@@ -71,15 +72,17 @@ final class SystemEndpoints {
      * found.
      */
     private static DockerResponse notFound(DockerRequest request) throws DockerApiException {
-        throw new DockerApiException(404, "no such " + request.path().getFirst().replaceFirst("s$", "") + ": " + request.id());
+        throw new DockerApiException(404,
+                "no such " + request.path().getFirst().replaceFirst("s$", "") + ": " + request.id());
     }
 
     private static DockerResponse rejectEngineRequest(DockerRequest request) throws DockerApiException {
         if (request.method().equals("GET") && request.path().size() > 2 && request.path().getLast().equals("json")) {
             return notFound(request);
         }
-        throw new DockerApiException(501, "a manager of Mure answers for the swarm only: for " + request.path().getFirst()
-                + " ask the engine of a node, with DOCKER_HOST=unix:///var/run/docker.sock");
+        throw new DockerApiException(501,
+                "a manager of Mure answers for the swarm only: for " + request.path().getFirst()
+                        + " ask the engine of a node, with DOCKER_HOST=unix:///var/run/docker.sock");
     }
 
     private static TemplateObject version() {

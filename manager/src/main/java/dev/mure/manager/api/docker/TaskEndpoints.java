@@ -52,7 +52,8 @@ final class TaskEndpoints {
         }
         DockerResponse response = list(request, filters, Consistency.CONSISTENCY_LINEARIZABLE);
         // Throttle 'docker stack rm --detach=false', which polls for the remaining tasks this way without any delay.
-        if (filters.values().keySet().equals(Set.of("label")) && request.pollState().recordAndCheckUnchanged(response)) {
+        if (filters.values().keySet().equals(Set.of("label"))
+                && request.pollState().recordAndCheckUnchanged(response)) {
             DockerRequest.pause();
         }
         return response;
@@ -81,11 +82,13 @@ final class TaskEndpoints {
      * If all services are given by id, lists only their tasks. A removed service can still have tasks but is not found
      * itself, so that case falls back to the unfiltered list.
      */
-    private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder requested, List<String> services)
+    private static List<TaskView> tasks(DockerRequest request, ListTasksRequest.Builder requested,
+            List<String> services)
             throws DockerApiException {
         if (!services.isEmpty() && services.stream().allMatch(RandomId::isId)) {
             try {
-                return request.call(ControlGrpc.getListTasksMethod(), requested.clone().addAllServices(services).build())
+                return request
+                        .call(ControlGrpc.getListTasksMethod(), requested.clone().addAllServices(services).build())
                         .getTasksList();
             } catch (DockerApiException e) {
                 if (e.status() != 404) {
@@ -246,7 +249,8 @@ final class TaskEndpoints {
         for (PortConfig port : status.getContainer().getPortsList()) {
             ports.add(SpecDocument.of(port));
         }
-        return document.put("PortStatus", ports.isEmpty() ? new TemplateObject() : new TemplateObject().put("Ports", ports));
+        return document.put("PortStatus",
+                ports.isEmpty() ? new TemplateObject() : new TemplateObject().put("Ports", ports));
     }
 
     private static Optional<TemplateObject> attachment(NetworkAddress address, List<NetworkView> networks) {

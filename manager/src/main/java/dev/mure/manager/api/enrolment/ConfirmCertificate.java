@@ -3,8 +3,8 @@ package dev.mure.manager.api.enrolment;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.planning.RootRotationRule;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ConfirmCertificateResponse;
@@ -25,7 +25,8 @@ record ConfirmCertificate(String nodeId, ByteString rootDigest) implements Decis
     private static final int DIGEST_BYTES = 32;
 
     @Override
-    public DecisionResult<ConfirmCertificateResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<ConfirmCertificateResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         RequestChecks.require(rootDigest.size() == DIGEST_BYTES,
                 "root digest: must have " + DIGEST_BYTES + " bytes");
         return new DecisionResult<>(

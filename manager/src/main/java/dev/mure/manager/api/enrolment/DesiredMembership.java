@@ -51,6 +51,7 @@ public final class DesiredMembership {
 
     /** Lists the newest key last, because versions that support only one revoked key use the last. */
     private static List<ByteString> revokedKeys(ClusterState state, NodeEnrolment enrolment) {
-        return Stream.of(enrolment.getPreviousKeyDigest(), enrolment.getKeyDigest()).filter(state::isKeyRevoked).toList();
+        return Stream.of(enrolment.getPreviousKeyDigest(), enrolment.getKeyDigest()).filter(state::isKeyRevoked)
+                .toList();
     }
 }

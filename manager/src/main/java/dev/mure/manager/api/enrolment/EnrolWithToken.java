@@ -5,8 +5,8 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.common.Statuses;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.RandomId;
@@ -56,7 +56,8 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
                     + " is in the cluster already, with another key: bring its certificates back, or join with an"
                     + " empty data directory");
         }
-        NodeRole role = existing.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : requestedRole(allowed);
+        NodeRole role =
+                existing.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : requestedRole(allowed);
         RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !requestsManagerRole(),
                 "the join token is one for workers: get another with 'mure swarm join-token manager'");
         NodeEnrolment enrolment = EnrolmentResult.updatedEnrolment(existing, role, digest);
@@ -97,8 +98,9 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         } catch (IllegalArgumentException e) {
             // Same error as for a wrong token: a caller without a valid token gets no details.
         }
-        throw new RejectedException(RejectedException.Kind.INVALID, "a valid join token is necessary to join this cluster: get one with"
-                + " 'mure swarm join-token worker|manager' on a manager");
+        throw new RejectedException(RejectedException.Kind.INVALID,
+                "a valid join token is necessary to join this cluster: get one with"
+                        + " 'mure swarm join-token worker|manager' on a manager");
     }
 
     private boolean canReenrol(Node existing, ByteString digest) {

@@ -1,18 +1,18 @@
 package dev.mure.manager.api.enrolment;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.CertificateRequest;
 import dev.mure.trust.Certificates;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.RootCertificate;
 import dev.mure.v1.ConfirmCertificateRequest;
@@ -124,8 +124,9 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
         UnaryHandler.respond(out, () -> decisions.commit((pending, now) -> {
             Optional<Node> manager = pending.node(nodeId).filter(node -> node.hasManager() && !node.getLeaving());
             if (manager.isPresent()) {
-                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + manager.get().getName()
-                        + " is a manager as well: have its manager leave, and the agent leaves with it");
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "node " + manager.get().getName()
+                                + " is a manager as well: have its manager leave, and the agent leaves with it");
             }
             return new LeaveCluster(nodeId, request.getEnded()).decide(pending, now);
         }, LeaderForwarding.timeLeft()));
@@ -150,7 +151,8 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
      *
      * @throws IOException with a one-line reason if no certificate was issued
      */
-    public CertificateEnroller.IssuedCertificate renewOwn(byte[] request, NodeIdentity self) throws IOException, InterruptedException {
+    public CertificateEnroller.IssuedCertificate renewOwn(byte[] request, NodeIdentity self)
+            throws IOException, InterruptedException {
         try {
             RenewCertificateResponse response = renew(ByteString.copyFrom(request), Caller.of(self));
             return CertificateEnroller.IssuedCertificate.parse(response.getCertificate().toByteArray(),
@@ -172,7 +174,8 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     private ByteString sign(CertificateRequest csr, EnrolmentResult result, Instant now) throws RejectedException {
         return ByteString.copyFrom(Certificates.encoded(result.authority()
                 .signingCa()
-                .issue(csr.publicKey(), result.identity(), csr.names(), result.authority().nodeCertificateLifetime(), random,
+                .issue(csr.publicKey(), result.identity(), csr.names(), result.authority().nodeCertificateLifetime(),
+                        random,
                         now)));
     }
 }

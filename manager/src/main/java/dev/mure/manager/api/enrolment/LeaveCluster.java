@@ -1,7 +1,7 @@
 package dev.mure.manager.api.enrolment;
 
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.LeaveClusterResponse;
@@ -30,7 +30,8 @@ public record LeaveCluster(String nodeId, boolean agentStopped) implements Decis
             return DecisionResult.unchanged(LeaveClusterResponse.getDefaultInstance());
         }
         Node node = existing.get();
-        int activeTasks = (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).count();
+        int activeTasks =
+                (int) pending.tasksOnNode(nodeId).stream().filter(task -> !TaskStates.isTerminal(task)).count();
         List<Mutation> mutations = new ArrayList<>();
         if (!node.getLeaving()) {
             mutations.add(Mutation.newBuilder().setLeaveNode(nodeId).build());

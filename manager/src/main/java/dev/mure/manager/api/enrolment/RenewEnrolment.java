@@ -3,8 +3,8 @@ package dev.mure.manager.api.enrolment;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateRequest;
@@ -28,7 +28,8 @@ record RenewEnrolment(CertificateRequest certificateRequest, Caller caller) impl
     public DecisionResult<EnrolmentResult> decide(ClusterState pending, long nowMillis) throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         if (pending.isNodeRemoved(caller.nodeId())) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.removedMessage(caller.nodeId()));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    Statuses.removedMessage(caller.nodeId()));
         }
         Optional<Node> existing = pending.node(caller.nodeId());
         NodeRole role = role(existing);

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.planning.RootRotationRule;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
@@ -34,7 +34,8 @@ import java.util.random.RandomGenerator;
  * @param random a secure source of keys and secrets
  * @param now wall-clock time
  */
-public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration absentGrace, RandomGenerator random, Instant now)
+public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration absentGrace, RandomGenerator random,
+        Instant now)
         implements
             Decision<RotateRootResponse> {
 
@@ -78,7 +79,8 @@ public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration abs
                 .filter(node -> node.getEnrolment().getRootDigest().isEmpty())
                 .findFirst();
         if (unconfirmed.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node " + unconfirmed.get().getName()
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node "
+                    + unconfirmed.get().getName()
                     + " has not said yet that it can follow: if it has just joined try again in a moment, else update"
                     + " Mure there first, or remove the node if it is gone");
         }

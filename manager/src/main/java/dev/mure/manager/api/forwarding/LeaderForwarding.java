@@ -57,7 +57,8 @@ public final class LeaderForwarding implements ServerInterceptor {
      * @param quorum while it is lost, requests do not wait for a leader
      * @param timeout how long a request may wait for a leader
      */
-    public LeaderForwarding(Decisions decisions, LeaderClient leader, LeaderChangeSignal leaderChanges, Quorum quorum, Duration timeout) {
+    public LeaderForwarding(Decisions decisions, LeaderClient leader, LeaderChangeSignal leaderChanges, Quorum quorum,
+            Duration timeout) {
         this.decisions = decisions;
         this.leader = leader;
         this.leaderChanges = leaderChanges;
@@ -121,7 +122,8 @@ public final class LeaderForwarding implements ServerInterceptor {
                     if (!Statuses.isNotLeading(local.status, local.trailers)) {
                         return local;
                     }
-                    lastFailure = Objects.requireNonNullElse(local.status.getDescription(), "this manager no longer leads");
+                    lastFailure =
+                            Objects.requireNonNullElse(local.status.getDescription(), "this manager no longer leads");
                 } else if (forwarded) {
                     if (!leader.isSelfElected()) {
                         return notLeading("the request was passed on to a manager that does not lead");

@@ -76,7 +76,8 @@ public final class LeaderReads implements ClusterReads {
                 throw Statuses.quorumLost(lost.get());
             }
             if (leaderDeadline.isExpired()) {
-                throw Status.UNAVAILABLE.withDescription("no leader: " + reason + "; try again, or ask for a stale answer")
+                throw Status.UNAVAILABLE
+                        .withDescription("no leader: " + reason + "; try again, or ask for a stale answer")
                         .asException(new Metadata());
             }
             leaderChanges.await(generation, RETRY_DELAY);
@@ -104,10 +105,12 @@ public final class LeaderReads implements ClusterReads {
         }
         return switch (leader.call(PeerGrpc.getGetReadIndexMethod(), GetReadIndexRequest.getDefaultInstance(),
                 timeout)) {
-            case LeaderClient.Outcome.Succeeded<GetReadIndexResponse>(GetReadIndexResponse response) -> response.getIndex();
+            case LeaderClient.Outcome.Succeeded<GetReadIndexResponse>(GetReadIndexResponse response) ->
+                    response.getIndex();
             case LeaderClient.Outcome.Failed<GetReadIndexResponse>(Status status, Metadata trailers) ->
                     throw new NotLeadingException("the leader did not confirm the read: " + status.getCode());
-            case LeaderClient.Outcome.NotApplied<GetReadIndexResponse>(String reason) -> throw new NotLeadingException(reason);
+            case LeaderClient.Outcome.NotApplied<GetReadIndexResponse>(String reason) ->
+                    throw new NotLeadingException(reason);
         };
     }
 }

@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl implements ServerInterceptor {
 
     private static final Attributes.Key<Peer> PEER = Attributes.Key.create("mure-peer");
-    private static final Attributes.Key<Boolean> TOO_MANY_CONNECTIONS = Attributes.Key.create("mure-too-many-connections");
+    private static final Attributes.Key<Boolean> TOO_MANY_CONNECTIONS =
+            Attributes.Key.create("mure-too-many-connections");
     /** The method called by nodes that have no certificate yet, or no valid one. */
     private static final String ENROLMENT_METHOD = EnrolmentGrpc.getIssueCertificateMethod().getFullMethodName();
 
@@ -103,7 +104,8 @@ public final class AccessControl implements ServerInterceptor {
             @Override
             public Attributes transportReady(Attributes attributes) {
                 Peer peer = identifyPeer(attributes);
-                return attributes.toBuilder().set(PEER, peer).set(TOO_MANY_CONNECTIONS, !connections.onOpened(peer.name())).build();
+                return attributes.toBuilder().set(PEER, peer)
+                        .set(TOO_MANY_CONNECTIONS, !connections.onOpened(peer.name())).build();
             }
 
             @Override
@@ -224,7 +226,8 @@ public final class AccessControl implements ServerInterceptor {
 
     private static Peer identifyPeer(Attributes attributes) {
         SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-        Peer anonymous = Peer.anonymousAt(AnonymousRateLimiter.addressKey(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
+        Peer anonymous =
+                Peer.anonymousAt(AnonymousRateLimiter.addressKey(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)));
         try {
             return session == null ? anonymous : Peer.of((X509Certificate) session.getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {
@@ -270,8 +273,10 @@ public final class AccessControl implements ServerInterceptor {
         private final RateLimiter total;
 
         AnonymousRateLimiter(LongSupplier nanoTime) {
-            perAddress = new RateLimiter(Limits.ANONYMOUS_CALL_BURST, Limits.ANONYMOUS_CALLS_PER_SECOND, Limits.TRACKED_ADDRESSES, nanoTime);
-            total = new RateLimiter(Limits.TOTAL_ANONYMOUS_CALL_BURST, Limits.TOTAL_ANONYMOUS_CALLS_PER_SECOND, 1, nanoTime);
+            perAddress = new RateLimiter(Limits.ANONYMOUS_CALL_BURST, Limits.ANONYMOUS_CALLS_PER_SECOND,
+                    Limits.TRACKED_ADDRESSES, nanoTime);
+            total = new RateLimiter(Limits.TOTAL_ANONYMOUS_CALL_BURST, Limits.TOTAL_ANONYMOUS_CALLS_PER_SECOND, 1,
+                    nanoTime);
         }
 
         /**
@@ -282,7 +287,8 @@ public final class AccessControl implements ServerInterceptor {
             String key = addressKey(remote);
             if (!perAddress.tryAcquire(key)) {
                 return Optional.of(Status.RESOURCE_EXHAUSTED
-                        .withDescription("too many calls without a certificate from " + key + ": try again in a second"));
+                        .withDescription(
+                                "too many calls without a certificate from " + key + ": try again in a second"));
             }
             return total.tryAcquire(TOTAL_KEY)
                     ? Optional.empty()

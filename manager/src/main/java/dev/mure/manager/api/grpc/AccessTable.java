@@ -32,7 +32,8 @@ final class AccessTable {
 
     private static Map<String, Set<Caller.Kind>> buildTable() {
         Map<String, Set<Caller.Kind>> table = new HashMap<>();
-        for (ServiceDescriptor service : List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
+        for (ServiceDescriptor service : List.of(ControlGrpc.getServiceDescriptor(),
+                DispatchGrpc.getServiceDescriptor(),
                 PeerGrpc.getServiceDescriptor(), EnrolmentGrpc.getServiceDescriptor())) {
             service.getMethods()
                     .forEach(method -> table.put(method.getFullMethodName(),
@@ -46,7 +47,8 @@ final class AccessTable {
         return Map.copyOf(table);
     }
 
-    private static void putAllMethods(Map<String, Set<Caller.Kind>> table, ServiceDescriptor service, Set<Caller.Kind> allowed) {
+    private static void putAllMethods(Map<String, Set<Caller.Kind>> table, ServiceDescriptor service,
+            Set<Caller.Kind> allowed) {
         service.getMethods().forEach(method -> table.put(method.getFullMethodName(), allowed));
     }
 

@@ -61,7 +61,8 @@ public final class GrpcServer implements AutoCloseable {
                 .keepAliveTimeout(Limits.KEEPALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveTime(5, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true)
-                .addService(ServerInterceptors.intercept(health.getHealthService(), new HealthReasonInterceptor(notServingReason)))
+                .addService(ServerInterceptors.intercept(health.getHealthService(),
+                        new HealthReasonInterceptor(notServingReason)))
                 .addService(ProtoReflectionServiceV1.newInstance())
                 .addService(legacyReflection());
         services.forEach(builder::addService);

@@ -1,9 +1,9 @@
 package dev.mure.manager.api.grpc;
 
 import dev.mure.manager.api.common.Statuses;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.manager.replication.encryption.WrongUnlockKeyException;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.UnlockManagerRequest;
 import dev.mure.v1.UnlockManagerResponse;
@@ -22,8 +22,9 @@ import java.io.IOException;
 public final class LockedControl extends ControlGrpc.ControlImplBase {
 
     /** Uses Docker's wording. */
-    public static final String LOCKED_MESSAGE = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
-            + " \"mure swarm unlock\" to unlock it.";
+    public static final String LOCKED_MESSAGE =
+            "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+                    + " \"mure swarm unlock\" to unlock it.";
 
     /** The resource that the unlock key opens. */
     public interface Lock {
@@ -56,7 +57,8 @@ public final class LockedControl extends ControlGrpc.ControlImplBase {
             out.onError(Statuses.of(new RejectedException(RejectedException.Kind.INVALID, Statuses.message(e))));
             return;
         } catch (IOException e) {
-            out.onError(Statuses.of(new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.message(e))));
+            out.onError(Statuses
+                    .of(new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, Statuses.message(e))));
             return;
         }
         out.onNext(UnlockManagerResponse.getDefaultInstance());

@@ -64,7 +64,8 @@ public final class ConnectBridge extends Handler.Abstract {
         this.authenticator = authenticator;
         this.timeouts = timeouts;
         servicePaths =
-                inProcess.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/').toList();
+                inProcess.services().stream().map(service -> '/' + service.getServiceDescriptor().getName() + '/')
+                        .toList();
         for (ServerServiceDefinition service : inProcess.services()) {
             for (MethodDescriptor<?, ?> method : service.getServiceDescriptor().getMethods()) {
                 @SuppressWarnings("unchecked") // All services are generated from protobuf.
@@ -86,7 +87,8 @@ public final class ConnectBridge extends Handler.Abstract {
                     Status.UNIMPLEMENTED.withDescription("there is no method " + path));
         } else if (!request.getMethod().equals("POST")) {
             response.getHeaders().put(HttpHeader.ALLOW, "POST");
-            JsonResponse.error(response, callback, 405, Status.UNIMPLEMENTED.withDescription(path + " takes POST only"));
+            JsonResponse.error(response, callback, 405,
+                    Status.UNIMPLEMENTED.withDescription(path + " takes POST only"));
         } else if (method.getType() == MethodType.UNARY) {
             handleUnary(method, request, response, callback);
         } else if (method.getType() == MethodType.BIDI_STREAMING) {
@@ -156,7 +158,8 @@ public final class ConnectBridge extends Handler.Abstract {
         } catch (StatusException e) {
             end = errorFrame(e.getStatus());
         } catch (StatusRuntimeException e) {
-            end = StreamFrame.of(StreamFrame.END_OF_STREAM, ConnectErrorBody.of(e.getStatus(), e.getTrailers()).endOfStream());
+            end = StreamFrame.of(StreamFrame.END_OF_STREAM,
+                    ConnectErrorBody.of(e.getStatus(), e.getTrailers()).endOfStream());
         } catch (IOException e) {
             // The client has disconnected.
             callback.failed(e);
@@ -179,7 +182,8 @@ public final class ConnectBridge extends Handler.Abstract {
             return;
         }
         try {
-            DuplexCall.open(request, response, callback, inProcess.executor(), codec.get(), inProcess.forCaller(authenticator.authenticate(request)),
+            DuplexCall.open(request, response, callback, inProcess.executor(), codec.get(),
+                    inProcess.forCaller(authenticator.authenticate(request)),
                     method);
         } catch (StatusException e) {
             JsonResponse.error(response, callback, e.getStatus());

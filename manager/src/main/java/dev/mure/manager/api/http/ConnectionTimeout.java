@@ -19,8 +19,9 @@ final class ConnectionTimeout implements AutoCloseable {
     /** Starts the timeout; closing the returned object cancels it. */
     static ConnectionTimeout of(Request request, Duration timeout) {
         EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
-        return new ConnectionTimeout(request.getComponents().getScheduler().schedule(endPoint::close, timeout.toMillis(),
-                TimeUnit.MILLISECONDS));
+        return new ConnectionTimeout(
+                request.getComponents().getScheduler().schedule(endPoint::close, timeout.toMillis(),
+                        TimeUnit.MILLISECONDS));
     }
 
     /**

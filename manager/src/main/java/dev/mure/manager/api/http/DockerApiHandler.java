@@ -1,9 +1,9 @@
 package dev.mure.manager.api.http;
 
-import dev.mure.manager.api.docker.DockerResponse;
 import dev.mure.manager.api.docker.DockerApi;
 import dev.mure.manager.api.docker.DockerApiException;
 import dev.mure.manager.api.docker.DockerRequest;
+import dev.mure.manager.api.docker.DockerResponse;
 import dev.mure.manager.api.docker.PollState;
 import dev.mure.manager.state.limits.HttpTimeouts;
 import io.grpc.Context;
@@ -41,7 +41,8 @@ public final class DockerApiHandler extends Handler.Abstract {
     /**
      * @param timeouts the time limits for clients
      */
-    public DockerApiHandler(InProcessChannel inProcess, ConnectBridge.Authenticator authenticator, DockerApi api, HttpTimeouts timeouts) {
+    public DockerApiHandler(InProcessChannel inProcess, ConnectBridge.Authenticator authenticator, DockerApi api,
+            HttpTimeouts timeouts) {
         this.inProcess = inProcess;
         this.authenticator = authenticator;
         this.api = api;

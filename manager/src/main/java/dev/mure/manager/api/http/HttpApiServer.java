@@ -1,7 +1,7 @@
 package dev.mure.manager.api.http;
 
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.manager.state.limits.Limits;
 import dev.mure.trust.NodeTls;
 import io.grpc.Status;
 import java.io.IOException;
@@ -162,7 +162,8 @@ public final class HttpApiServer implements AutoCloseable {
             throw new IOException("the path of the socket " + socket + " is longer than " + MAX_SOCKET_PATH
                     + " characters: choose a shorter data directory");
         }
-        Optional<GroupPrincipal> socketGroup = group.isPresent() ? Optional.of(resolveGroup(group.get())) : Optional.empty();
+        Optional<GroupPrincipal> socketGroup =
+                group.isPresent() ? Optional.of(resolveGroup(group.get())) : Optional.empty();
         removeStaleSocket();
         try {
             server.start();

@@ -33,7 +33,8 @@ public final class MetricsHandler extends Handler.Abstract {
         }
         try {
             Metrics.Scrape page = metrics.get().scrape(request.getHeaders().get(HttpHeader.ACCEPT));
-            JsonResponse.send(response, callback, 200, page.contentType(), page.text().getBytes(StandardCharsets.UTF_8));
+            JsonResponse.send(response, callback, 200, page.contentType(),
+                    page.text().getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             JsonResponse.error(response, callback,
                     Status.INTERNAL.withDescription("the metrics can't be written: " + e.getMessage()));

@@ -27,7 +27,8 @@ final class RequestBody {
      * @param timeout the time after which the connection is closed
      */
     static byte[] read(Request request, Duration timeout) throws StatusException {
-        try (ConnectionTimeout _ = ConnectionTimeout.of(request, timeout); InputStream in = Content.Source.asInputStream(request)) {
+        try (ConnectionTimeout _ = ConnectionTimeout.of(request, timeout);
+                InputStream in = Content.Source.asInputStream(request)) {
             byte[] body = in.readNBytes(Limits.BODY_BYTES + 1);
             if (body.length > Limits.BODY_BYTES) {
                 discard(in);

@@ -91,7 +91,8 @@ public final class Metrics {
      * {@code _total}.
      */
     void counter(String name, String help, LongSupplier value) {
-        CounterWithCallback.builder().name(name).help(help).callback(callback -> callback.call((double) value.getAsLong()))
+        CounterWithCallback.builder().name(name).help(help)
+                .callback(callback -> callback.call((double) value.getAsLong()))
                 .register(registry);
     }
 

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.metrics;
 
 import dev.mure.manager.replication.raft.MemberRole;
-import dev.mure.manager.replication.raft.RaftStats;
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.RaftStats;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.SummaryWithCallback;
 import io.prometheus.metrics.model.snapshots.Quantile;

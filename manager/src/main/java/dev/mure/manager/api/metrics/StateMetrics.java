@@ -1,8 +1,8 @@
 package dev.mure.manager.api.metrics;
 
 import dev.mure.manager.api.control.service.ServiceViews;
-import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Slot;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
 import dev.mure.manager.state.store.ClusterState;
@@ -44,9 +44,11 @@ public final class StateMetrics {
         metrics.gauges("mure_tasks", "Tasks in the applied state, history included, by observed state.", "state",
                 callback -> collectTasks(state.get(), callback));
         metrics.gauges("mure_nodes", "Nodes in the applied state, by state.", "state",
-                callback -> countByState(state.get().nodes(), Node::getState, NodeState.values(), "NODE_STATE_", callback));
+                callback -> countByState(state.get().nodes(), Node::getState, NodeState.values(), "NODE_STATE_",
+                        callback));
         metrics.gauges("mure_rollouts", "Services by the state of their newest rollout.", "state",
-                callback -> countByState(state.get().rollouts(), Rollout::getState, RolloutState.values(), "ROLLOUT_STATE_", callback));
+                callback -> countByState(state.get().rollouts(), Rollout::getState, RolloutState.values(),
+                        "ROLLOUT_STATE_", callback));
         metrics.gauges("mure_service_desired_tasks", "Tasks that a service should have.", "service",
                 callback -> collectDesiredTasks(state.get(), callback));
         metrics.gauges("mure_service_running_tasks", "Tasks of a service that run.", "service",
@@ -57,10 +59,12 @@ public final class StateMetrics {
     public static void registerDisk(Metrics metrics, RaftMember member) {
         diskGauge(metrics, "mure_raft_log_bytes", "Size of the log's files, with what is allocated in advance.", member,
                 usage -> OptionalDouble.of((double) usage.logBytes()));
-        snapshotGauge(metrics, "mure_snapshot_bytes", "Size of the newest snapshot.", member, DiskUsage.Snapshot::bytes);
+        snapshotGauge(metrics, "mure_snapshot_bytes", "Size of the newest snapshot.", member,
+                DiskUsage.Snapshot::bytes);
         snapshotGauge(metrics, "mure_snapshot_index", "Log index up to which the newest snapshot reaches.", member,
                 DiskUsage.Snapshot::logIndex);
-        snapshotGauge(metrics, "mure_snapshot_timestamp_seconds", "When the newest snapshot was written, Unix time.", member,
+        snapshotGauge(metrics, "mure_snapshot_timestamp_seconds", "When the newest snapshot was written, Unix time.",
+                member,
                 snapshot -> snapshot.writtenAt().toEpochMilli() / MILLIS_PER_SECOND);
     }
 
@@ -120,7 +124,8 @@ public final class StateMetrics {
         Map<S, Long> counts = objects.stream().collect(Collectors.groupingBy(stateOf, Collectors.counting()));
         Arrays.stream(states)
                 .filter(state -> !state.name().equals(UNRECOGNIZED))
-                .forEach(state -> callback.call((double) counts.getOrDefault(state, 0L), stateLabel(state.name(), prefix)));
+                .forEach(state -> callback.call((double) counts.getOrDefault(state, 0L),
+                        stateLabel(state.name(), prefix)));
     }
 
     private static String stateLabel(String name, String prefix) {

@@ -25,9 +25,11 @@ public final class UsageMetrics {
     /** Returns the totals by service and by node. */
     public static Metrics ofTotals(GetUsageResponse usage) {
         Metrics metrics = new Metrics();
-        registerTotals(metrics, "service", usage.getServicesList(), ServiceUsage::getServiceName, ServiceUsage::getUsage);
+        registerTotals(metrics, "service", usage.getServicesList(), ServiceUsage::getServiceName,
+                ServiceUsage::getUsage);
         registerTotals(metrics, "node", usage.getNodesList(), NodeUsage::getNodeName, NodeUsage::getUsage);
-        registerByName(metrics, "mure_node_unmeasured_tasks", "Tasks that are in no sum, since their node did not tell.",
+        registerByName(metrics, "mure_node_unmeasured_tasks",
+                "Tasks that are in no sum, since their node did not tell.",
                 "node", usage.getUnmeasuredList(), UnmeasuredNode::getNodeName, UnmeasuredNode::getTasks);
         return metrics;
     }
@@ -36,7 +38,8 @@ public final class UsageMetrics {
     public static Metrics ofTasks(List<TaskUsage> tasks) {
         Metrics metrics = new Metrics();
         metrics.gauges("mure_task_memory_bytes", "Memory that a task uses.", TASK_LABELS,
-                callback -> tasks.forEach(task -> callback.call((double) task.getUsage().getMemoryBytes(), labels(task))));
+                callback -> tasks
+                        .forEach(task -> callback.call((double) task.getUsage().getMemoryBytes(), labels(task))));
         metrics.counters("mure_task_cpu_seconds_total", "Processor time of a task since it started.", TASK_LABELS,
                 callback -> tasks.forEach(task -> callback.call(task.getCpuNanos() / NANOS_PER_SECOND, labels(task))));
         return metrics;
@@ -48,9 +51,11 @@ public final class UsageMetrics {
 
     private static <T> void registerTotals(Metrics metrics, String kind, List<T> items, Function<T, String> name,
             Function<T, Usage> usage) {
-        registerByName(metrics, "mure_" + kind + "_memory_bytes", "Memory that the tasks of a " + kind + " use.", kind, items,
+        registerByName(metrics, "mure_" + kind + "_memory_bytes", "Memory that the tasks of a " + kind + " use.", kind,
+                items,
                 name, item -> (double) usage.apply(item).getMemoryBytes());
-        registerByName(metrics, "mure_" + kind + "_cpu_cores", "Cores that the tasks of a " + kind + " keep busy.", kind, items,
+        registerByName(metrics, "mure_" + kind + "_cpu_cores", "Cores that the tasks of a " + kind + " keep busy.",
+                kind, items,
                 name, item -> usage.apply(item).getNanoCpus() / NANOS_PER_SECOND);
     }
 

@@ -3,8 +3,8 @@ package dev.mure.manager.api.peer;
 import dev.mure.manager.planning.network.NodeContainers;
 import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.planning.storage.VolumeDeletions;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.CondemnTask;
@@ -48,14 +48,16 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
             if (observed.getSessionId().equals(sessionOf(pending, observed.getNodeId(), openedSessions))) {
                 observe(pending, observed, mutations);
                 if (observed.hasContainers()) {
-                    NodeContainers.update(pending, observed.getNodeId(), observed.getContainers()).ifPresent(mutations::add);
+                    NodeContainers.update(pending, observed.getNodeId(), observed.getContainers())
+                            .ifPresent(mutations::add);
                 }
                 recordProblem(pending, observed, openedSessions.containsKey(observed.getNodeId()), mutations);
             }
         }
         mutations.addAll(VolumeDeletions.recordResults(pending, report.getObservedList()
                 .stream()
-                .filter(observed -> observed.getSessionId().equals(sessionOf(pending, observed.getNodeId(), openedSessions)))
+                .filter(observed -> observed.getSessionId()
+                        .equals(sessionOf(pending, observed.getNodeId(), openedSessions)))
                 .toList()));
         for (SessionLost lost : report.getLostList()) {
             if (lost.getSessionId().equals(sessionOf(pending, lost.getNodeId(), openedSessions))

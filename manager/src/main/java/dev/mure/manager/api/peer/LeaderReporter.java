@@ -37,7 +37,8 @@ public final class LeaderReporter implements AgentReporter {
         return decisions.isLeader() ? commitLocally(request, timeout) : sendToLeader(request, timeout);
     }
 
-    private ReportResponse commitLocally(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+    private ReportResponse commitLocally(ReportRequest request, Duration timeout)
+            throws StatusException, InterruptedException {
         routeAcks.record(request);
         try {
             return decisions.commit(new AgentReport(request), timeout);
@@ -50,7 +51,8 @@ public final class LeaderReporter implements AgentReporter {
         }
     }
 
-    private ReportResponse sendToLeader(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
+    private ReportResponse sendToLeader(ReportRequest request, Duration timeout)
+            throws StatusException, InterruptedException {
         return switch (leader.call(PeerGrpc.getReportMethod(), request, timeout)) {
             case LeaderClient.Outcome.Succeeded<ReportResponse>(ReportResponse response) -> response;
             case LeaderClient.Outcome.Failed<ReportResponse>(Status status, Metadata trailers) ->

@@ -2,21 +2,21 @@ package dev.mure.manager.api.peer;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Membership;
 import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.api.common.UnaryHandler;
 import dev.mure.manager.api.control.node.Demotion;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.api.forwarding.ReadIndex;
-import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.leader.RouteAcks;
-import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.spec.SpecValidation;
@@ -184,7 +184,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         return state.current()
                 .cluster()
                 .orElseThrow(
-                        () -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
+                        () -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                                "this cluster is not initialised yet"));
     }
 
     private static void requireSelf(String nodeId) throws RejectedException {
@@ -195,8 +196,9 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private void requireSameCluster(String requestedClusterId, String verb) throws RejectedException {
         String clusterId = cluster().getId();
         if (!requestedClusterId.equals(clusterId)) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager wants to " + verb + " cluster "
-                    + SpecValidation.quote(requestedClusterId) + ", this is cluster " + clusterId);
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "the manager wants to " + verb + " cluster "
+                            + SpecValidation.quote(requestedClusterId) + ", this is cluster " + clusterId);
         }
     }
 
@@ -219,8 +221,10 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                         + "', or join with a manager's join token");
         int newestKeyId = cluster().getEncryption().getDataKeyId();
         if (request.getDataKeyId() < newestKeyId && !membership.isVoter(role.getRaftPeerId())) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the manager has the data keys up to "
-                    + request.getDataKeyId() + ", the cluster is at " + newestKeyId + ": it has to get them first");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "the manager has the data keys up to "
+                            + request.getDataKeyId() + ", the cluster is at " + newestKeyId
+                            + ": it has to get them first");
         }
     }
 

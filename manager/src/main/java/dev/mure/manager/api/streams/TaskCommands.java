@@ -58,7 +58,8 @@ public final class TaskCommands {
     /** Connects to a port. */
     public StreamObserver<ForwardRequest> forward(StreamObserver<TaskOutput> out) {
         return serve(out, "forward", ForwardRequest::getInput, first -> first.hasStart()
-                ? Optional.of(new StreamRequest(first.getStart().getTarget(), "connects to port " + first.getStart().getPort(),
+                ? Optional.of(new StreamRequest(first.getStart().getTarget(),
+                        "connects to port " + first.getStart().getPort(),
                         OpenStream.newBuilder().setPort(first.getStart().getPort())))
                 : Optional.empty());
     }
@@ -82,7 +83,8 @@ public final class TaskCommands {
                                 .withDescription("the first request has to say what is wanted")
                                 .asException());
                 Task task = tasks.find(request.target);
-                log.info("{} {} in task {} of {}", caller.describe(), request.description, task.getId(), request.target);
+                log.info("{} {} in task {} of {}", caller.describe(), request.description, task.getId(),
+                        request.target);
                 relay(client, input, agents.open(task, request.stream));
                 client.complete();
                 log.info("{} is done in task {}", caller.describe(), task.getId());

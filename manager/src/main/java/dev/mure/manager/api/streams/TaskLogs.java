@@ -166,10 +166,12 @@ public final class TaskLogs {
                             continue;
                         }
                         if (merger.size() >= Limits.LOG_TASKS) {
-                            reportProblem("only " + Limits.LOG_TASKS + " tasks can be read at a time: name one to read another");
+                            reportProblem("only " + Limits.LOG_TASKS
+                                    + " tasks can be read at a time: name one to read another");
                         } else {
                             addedTaskIds.add(task.getId());
-                            merger.add(task.getId(), ReadLogsResponse.newBuilder().setSource(source(snapshot, task)).build());
+                            merger.add(task.getId(),
+                                    ReadLogsResponse.newBuilder().setSource(source(snapshot, task)).build());
                             threads.execute(() -> streamLog(task));
                         }
                     }
@@ -207,7 +209,8 @@ public final class TaskLogs {
             }
         }
 
-        private void streamLog(Task task, Optional<LogPosition> from) throws StreamBrokenException, InterruptedException {
+        private void streamLog(Task task, Optional<LogPosition> from)
+                throws StreamBrokenException, InterruptedException {
             Optional<LogPosition> position = from;
             LogPart.Builder part = LogPart.newBuilder().setRange(range);
             from.ifPresent(part::setAfter);

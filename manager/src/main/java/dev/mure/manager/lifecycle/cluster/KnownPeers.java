@@ -26,7 +26,8 @@ public final class KnownPeers {
 
     /** True if the certificate's node was removed or demoted. */
     public boolean isRemoved(X509Certificate certificate) {
-        return state().filter(state -> state.isNodeRemoved(nodeId(certificate)) || state.isKeyRevoked(keyDigest(certificate)))
+        return state()
+                .filter(state -> state.isNodeRemoved(nodeId(certificate)) || state.isKeyRevoked(keyDigest(certificate)))
                 .isPresent();
     }
 

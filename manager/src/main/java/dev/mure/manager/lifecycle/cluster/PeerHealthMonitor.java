@@ -62,7 +62,8 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
      * @param probe any response counts as reachable
      * @param onLeaderKnown called in every round with true if a leader is known
      */
-    public PeerHealthMonitor(String self, Supplier<Set<Voter>> voters, Supplier<Optional<String>> leader, StateFeed feed,
+    public PeerHealthMonitor(String self, Supplier<Set<Voter>> voters, Supplier<Optional<String>> leader,
+            StateFeed feed,
             TermProbe probe, Consumer<Boolean> onLeaderKnown) {
         this.self = self;
         this.voters = voters;

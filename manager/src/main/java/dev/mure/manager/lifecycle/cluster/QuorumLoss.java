@@ -20,7 +20,8 @@ final class QuorumLoss {
     record UnreachableManager(String name, String address, Instant since) {}
 
     private static final DateTimeFormatter TIME_FORMAT = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
-    private static final DateTimeFormatter DATE_TIME_FORMAT = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
+    private static final DateTimeFormatter DATE_TIME_FORMAT =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
     private static final String ADVICE =
             "more than half must be online: start them again, or, only if they are gone for good,"
@@ -39,9 +40,11 @@ final class QuorumLoss {
         if (voters - unreachable.size() > voters / 2) {
             return Optional.empty();
         }
-        String names = unreachable.stream().map(manager -> format(manager, now, zone)).sorted().collect(Collectors.joining(", "));
-        return Optional.of(unreachable.size() + " of " + voters + (unreachable.size() == 1 ? " managers is" : " managers are")
-                + " unreachable: " + names + "; " + ADVICE);
+        String names = unreachable.stream().map(manager -> format(manager, now, zone)).sorted()
+                .collect(Collectors.joining(", "));
+        return Optional
+                .of(unreachable.size() + " of " + voters + (unreachable.size() == 1 ? " managers is" : " managers are")
+                        + " unreachable: " + names + "; " + ADVICE);
     }
 
     /** Returns the number of managers that must be online. */

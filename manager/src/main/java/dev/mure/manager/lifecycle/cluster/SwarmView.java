@@ -59,7 +59,8 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setTerm(leadership.term())
                 .addAllManagers(managers)
                 .setNeeded(QuorumLoss.quorumSize((int) managers.stream().filter(ManagerStatus::getVoter).count()))
-                .setOnline((int) managers.stream().filter(manager -> manager.getVoter() && manager.getReachable()).count())
+                .setOnline(
+                        (int) managers.stream().filter(manager -> manager.getVoter() && manager.getReachable()).count())
                 .setIndex(state.index())
                 .setCertificateLifetime(certificateLifetime(state))
                 .setRoot(RootViews.of(state, member.feed().now()))

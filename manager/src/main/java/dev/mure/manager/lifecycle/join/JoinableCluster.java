@@ -3,11 +3,11 @@ package dev.mure.manager.lifecycle.join;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.lifecycle.start.StartupException;
-import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyLock;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.node.Deadline;
 import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.ClusterEncryption;
@@ -72,7 +72,8 @@ public final class JoinableCluster {
     }
 
     /** Returns empty if the leader's version predates data keys; its log is not encrypted. */
-    private static Optional<GetDataKeysResponse> fetchDataKeys(PeerGrpc.PeerBlockingStub stub, GetDataKeysRequest keysRequest) {
+    private static Optional<GetDataKeysResponse> fetchDataKeys(PeerGrpc.PeerBlockingStub stub,
+            GetDataKeysRequest keysRequest) {
         try {
             return Optional.of(stub.getDataKeys(keysRequest));
         } catch (StatusRuntimeException e) {

@@ -2,11 +2,11 @@ package dev.mure.manager.lifecycle.join;
 
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.http.HttpApiServer;
-import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
+import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
-import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
 import dev.mure.trust.CredentialFile;
@@ -126,7 +126,8 @@ public final class ManagerEnrolment {
 
     private Credentials obtainJoinCredentials() throws StartupException, IOException, InterruptedException {
         if (options.join().isEmpty()) {
-            throw new CredentialFile(directory).read().map(worker -> workerDirectoryError(directory.path(), worker.identity()))
+            throw new CredentialFile(directory).read()
+                    .map(worker -> workerDirectoryError(directory.path(), worker.identity()))
                     .orElseGet(() -> noClusterError(directory.path()));
         }
         Optional<JoinToken> token = options.token();

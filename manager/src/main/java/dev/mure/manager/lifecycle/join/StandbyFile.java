@@ -55,7 +55,8 @@ public final class StandbyFile {
 
     public void write(Contents contents) throws IOException {
         DurableFile.replace(file,
-                (contents.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS_PREFIX + String.join(",", contents.managers()) + "\n");
+                (contents.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS_PREFIX + String.join(",", contents.managers())
+                        + "\n");
     }
 
     public void delete() throws IOException {

@@ -2,9 +2,9 @@ package dev.mure.manager.lifecycle.join;
 
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.forwarding.ManagerChannels;
-import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.start.ReadyNotifier;
+import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.CredentialRenewal;
@@ -12,12 +12,12 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.ConfirmationCall;
+import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.ReissueCall;
 import dev.mure.trust.grpc.RenewalCall;
-import dev.mure.trust.grpc.DesiredCredentialsCall;
 import dev.mure.v1.GetStandingResponse;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -85,10 +85,12 @@ public final class StandbyManager {
         }
         NodeTls tls = new NodeTls(obtainCredentials());
         try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
-                ManagerChannels anonymousChannels = new ManagerChannels(GrpcTls.anonymousClient(tls), System::nanoTime)) {
+                ManagerChannels anonymousChannels =
+                        new ManagerChannels(GrpcTls.anonymousClient(tls), System::nanoTime)) {
             CredentialRenewal renewal = new CredentialRenewal(directory, tls,
                     request -> RenewalCall.send(channels.to(managers.get(random.nextInt(managers.size()))), request),
-                    request -> ReissueCall.send(anonymousChannels.to(managers.get(random.nextInt(managers.size()))), nodeId,
+                    request -> ReissueCall.send(anonymousChannels.to(managers.get(random.nextInt(managers.size()))),
+                            nodeId,
                             request),
                     root -> ConfirmationCall.send(channels.to(managers.get(random.nextInt(managers.size()))), root),
                     random);

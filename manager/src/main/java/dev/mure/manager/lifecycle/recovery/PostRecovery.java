@@ -1,8 +1,8 @@
 package dev.mure.manager.lifecycle.recovery;
 
 import dev.mure.manager.api.control.node.Demotion;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
@@ -40,7 +40,8 @@ public final class PostRecovery {
             if (moved) {
                 mutations.addAll(detachSessions(pending));
             }
-            removal.cluster().map(cluster -> withNextEpoch(cluster, moved ? now + AGENT_RECONNECT_TIMEOUT.toMillis() : 0))
+            removal.cluster()
+                    .map(cluster -> withNextEpoch(cluster, moved ? now + AGENT_RECONNECT_TIMEOUT.toMillis() : 0))
                     .ifPresent(next -> mutations.add(Mutation.newBuilder().setPutCluster(next).build()));
             return new DecisionResult<>(mutations, Optional.empty(), true);
         };
@@ -92,7 +93,8 @@ public final class PostRecovery {
     private static Cluster withNextEpoch(Cluster cluster, long agentDeadlineMillis) {
         return cluster.toBuilder()
                 .setEpoch(cluster.getEpoch() + 1)
-                .setAgentsAwaitedUntilClockMillis(Math.max(cluster.getAgentsAwaitedUntilClockMillis(), agentDeadlineMillis))
+                .setAgentsAwaitedUntilClockMillis(
+                        Math.max(cluster.getAgentsAwaitedUntilClockMillis(), agentDeadlineMillis))
                 .build();
     }
 }

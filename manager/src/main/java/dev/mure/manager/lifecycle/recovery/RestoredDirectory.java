@@ -2,12 +2,12 @@ package dev.mure.manager.lifecycle.recovery;
 
 import dev.mure.manager.lifecycle.start.AdvertisedAddress;
 import dev.mure.manager.lifecycle.start.StartupException;
-import dev.mure.manager.replication.raft.RestoredMember;
-import dev.mure.manager.replication.raft.disk.RaftSettings;
-import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyFile;
 import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.replication.raft.RestoredMember;
+import dev.mure.manager.replication.raft.disk.RaftSettings;
+import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.NodeAddress;

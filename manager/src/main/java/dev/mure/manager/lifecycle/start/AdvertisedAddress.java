@@ -37,7 +37,8 @@ public final class AdvertisedAddress {
                                 .forEach(address -> found.put(format(address), link.name())));
                 if (found.size() > 1) {
                     throw new UsageException("this machine has several addresses, " + found.entrySet().stream()
-                            .map(entry -> entry.getKey() + " (" + entry.getValue() + ")").collect(Collectors.joining(", "))
+                            .map(entry -> entry.getKey() + " (" + entry.getValue() + ")")
+                            .collect(Collectors.joining(", "))
                             + ": add --advertise with the one at which the other machines reach it");
                 }
                 if (!found.isEmpty()) {

@@ -1,9 +1,9 @@
 package dev.mure.manager.lifecycle.unlock;
 
 import dev.mure.manager.api.control.trust.EncryptionKeys;
-import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyLock;
+import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.state.store.ClusterState;
 import java.io.IOException;
 import java.time.Duration;

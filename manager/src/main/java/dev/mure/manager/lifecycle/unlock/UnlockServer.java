@@ -46,7 +46,8 @@ final class UnlockServer {
         inProcess = new InProcessChannel(List.of(LockedControl.of(this::unlock)));
         server = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.DEFAULT,
                 List.of(new ConnectBridge(inProcess, _ -> Caller.LOCAL_OPERATOR, HttpTimeouts.DEFAULT),
-                        new DockerApiHandler(inProcess, _ -> Caller.LOCAL_OPERATOR, DockerApi.locked(), HttpTimeouts.DEFAULT),
+                        new DockerApiHandler(inProcess, _ -> Caller.LOCAL_OPERATOR, DockerApi.locked(),
+                                HttpTimeouts.DEFAULT),
                         new HealthHandler(() -> Optional.of(LockedControl.LOCKED_MESSAGE))));
     }
 

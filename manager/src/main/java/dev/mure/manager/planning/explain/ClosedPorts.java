@@ -96,8 +96,10 @@ public final class ClosedPorts {
     private static boolean isServedByHost(List<Node> agents, IngressPort port) {
         List<ClosedPort> closed = agents.stream().flatMap(node -> findClosed(node, port).stream()).toList();
         List<ClosedPort> partlyClosed = closed.stream().filter(entry -> entry.getAddressesCount() > 0).toList();
-        return closed.size() < agents.size() || (!partlyClosed.isEmpty() && partlyClosed.getFirst().getAddressesList().stream()
-                .noneMatch(address -> partlyClosed.stream().allMatch(entry -> entry.getAddressesList().contains(address))));
+        return closed.size() < agents.size()
+                || (!partlyClosed.isEmpty() && partlyClosed.getFirst().getAddressesList().stream()
+                        .noneMatch(address -> partlyClosed.stream()
+                                .allMatch(entry -> entry.getAddressesList().contains(address))));
     }
 
     private static String reason(ClosedPort closed) {

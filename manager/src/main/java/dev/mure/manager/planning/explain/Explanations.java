@@ -94,7 +94,8 @@ public final class Explanations {
     public List<Explanation> of(Node node) {
         List<Finding> findings = new ArrayList<>(find(node));
         if (findings.isEmpty() && node.hasDescription()) {
-            NodeUnavailability.of(node).ifPresent(reason -> findings.add(nodeFinding(node, new Cause.UnavailableNode(node, reason))));
+            NodeUnavailability.of(node)
+                    .ifPresent(reason -> findings.add(nodeFinding(node, new Cause.UnavailableNode(node, reason))));
         }
         for (Service service : state.services()) {
             nodeCauses.avoidedBy(service)
@@ -149,7 +150,8 @@ public final class Explanations {
     private List<Finding> find(Service service) {
         List<Finding> findings = new ArrayList<>();
         Optional<Cause> serviceCause = serviceCauses.of(service);
-        serviceCause.ifPresent(cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
+        serviceCause.ifPresent(
+                cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
         if (service.getRemoved()) {
             return findings;
         }

@@ -99,7 +99,8 @@ final class FailureAdvice {
                                     + ' ' + name))
                     .orElse(null);
             case FILE_MISSING ->
-                    new Advice("make it again, then have the service refer to the new one", recreateFileCommand(failed, name));
+                    new Advice("make it again, then have the service refer to the new one",
+                            recreateFileCommand(failed, name));
             case OUT_OF_MEMORY -> memoryAdvice(spec, name);
             case PROGRAM_KILLED -> new Advice(
                     "if it was the machine, the kernel's log on " + nodeName(failed) + " names what it killed",
@@ -110,9 +111,11 @@ final class FailureAdvice {
                                 update + "--image IMAGE " + name)
                                 .withAction(Action.Kind.UPDATE_IMAGE, service);
                         case COMMAND_MISSING ->
-                                new Advice("name a command that the image has", update + "--entrypoint COMMAND " + name);
+                                new Advice("name a command that the image has",
+                                        update + "--entrypoint COMMAND " + name);
                         case EXEC_FORMAT_ERROR -> new Advice("build the image and its programs for "
-                                + state.node(failed.getNodeId()).map(node -> Platforms.formatNodePlatforms(List.of(node)))
+                                + state.node(failed.getNodeId())
+                                        .map(node -> Platforms.formatNodePlatforms(List.of(node)))
                                         .orElse("the node's platform")
                                 + " ('docker build --platform'), and begin its scripts with #!",
                                 update + "--image IMAGE " + name)
@@ -163,7 +166,8 @@ final class FailureAdvice {
     private static Advice memoryAdvice(TaskSpec spec, String service) {
         long limit = spec.getResources().getLimits().getMemoryBytes();
         return limit > 0
-                ? new Advice("give it more", "mure service update --limit-memory " + formatBytes(2 * limit) + ' ' + service)
+                ? new Advice("give it more",
+                        "mure service update --limit-memory " + formatBytes(2 * limit) + ' ' + service)
                 : new Advice("reserve what it needs, so that it goes where there is room",
                         "mure service update --reserve-memory BYTES " + service);
     }

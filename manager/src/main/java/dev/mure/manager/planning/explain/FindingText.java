@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
@@ -85,9 +85,10 @@ final class FindingText {
             case Cause.UnavailableNode(Node _, NodeUnavailability reason) -> reason.description();
             case Cause.Draining(Node _, var tasks) ->
                     "drained, and " + tasks.size() + (tasks.size() == 1 ? " task is" : " tasks are") + " still there";
-            case Cause.ConflictingRoute(Node _, var route, var networks) -> route.getSubnet() + " (" + route.getInterface()
-                    + ") takes what is meant for other nodes"
-                    + (networks.isEmpty() ? "" : " in " + namesOf("network", networks));
+            case Cause.ConflictingRoute(Node _, var route, var networks) ->
+                    route.getSubnet() + " (" + route.getInterface()
+                            + ") takes what is meant for other nodes"
+                            + (networks.isEmpty() ? "" : " in " + namesOf("network", networks));
             case Cause.OutdatedNetwork(Node _, String network, var _) -> "network " + network
                     + " has to be made anew, as soon as nothing is in it: its container engine closes it to other nodes";
             case Cause.AvoidedNode(Node _, var service, Task _) ->
@@ -96,11 +97,15 @@ final class FindingText {
             case Cause.DataUnavailable(Task task, var _) -> task.getStatus().getError();
             case Cause.DataInUse(Task task, var _) -> taskProblems.dataWaitReason(task).orElseThrow();
             case Cause.NodeDown(Task task) -> taskProblems.describe(task);
-            case Cause.Failed(ProblemKind _, Task task, int consecutiveRestarts, long _) -> TaskProblem.describeExit(task).isEmpty()
-                    ? task.getStatus().getError().isEmpty() ? TaskProblem.PREDECESSOR_PRUNED : task.getStatus().getError()
-                    : TaskProblem.describeExit(task) + repeatSuffix(task, consecutiveRestarts);
+            case Cause.Failed(ProblemKind _, Task task, int consecutiveRestarts, long _) ->
+                    TaskProblem.describeExit(task).isEmpty()
+                            ? task.getStatus().getError().isEmpty()
+                                    ? TaskProblem.PREDECESSOR_PRUNED
+                                    : task.getStatus().getError()
+                            : TaskProblem.describeExit(task) + repeatSuffix(task, consecutiveRestarts);
             case Cause.NotRestarted(Task task) -> taskProblems.describe(task);
-            case Cause.SlowStart(Task task) -> startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
+            case Cause.SlowStart(Task task) ->
+                    startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
             case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> problem == ProblemKind.ROLLED_BACK
                     ? "rolled back to revision " + rollout.getToRevision() + ": revision " + rollout.getFromRevision()
                             + " failed: " + rollout.getFailure().getError()
@@ -148,7 +153,8 @@ final class FindingText {
                     this::describeRejection);
             case Cause.Failed(ProblemKind problem, Task task, int _, long _) -> attemptDetails(problem, task);
             case Cause.NotRestarted(Task task) ->
-                    Stream.concat(attemptDetails(FailureClassifier.classify(task), task).stream(), fullLogHint(task).stream()).toList();
+                    Stream.concat(attemptDetails(FailureClassifier.classify(task), task).stream(),
+                            fullLogHint(task).stream()).toList();
             case Cause.RolloutStopped(ProblemKind _, var _, var rollout) ->
                     rollout.hasFailure() && !rollout.getFailure().getNodeName()
                             .isEmpty() ? List.of("failed on " + rollout.getFailure().getNodeName()) : List.of();
@@ -197,8 +203,10 @@ final class FindingText {
     private String describeRejection(RejectedNode rejected) {
         Node node = rejected.node();
         String reason = switch (rejected.failure()) {
-            case RESOURCES -> rejected.shortages().stream().map(ResourceShortage::describe).collect(Collectors.joining("; "));
-            case NOT_AVAILABLE -> NodeUnavailability.of(node).map(NodeUnavailability::description).orElse("not available");
+            case RESOURCES ->
+                    rejected.shortages().stream().map(ResourceShortage::describe).collect(Collectors.joining("; "));
+            case NOT_AVAILABLE ->
+                    NodeUnavailability.of(node).map(NodeUnavailability::description).orElse("not available");
             case OLDER_AGENT -> "its agent is older: " + version(node);
             case VOLUME -> "a volume of that name is being removed there";
             case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
@@ -208,7 +216,8 @@ final class FindingText {
         };
         boolean alsoViolatesConstraints = rejected.failure() != PlacementFailure.CONSTRAINTS
                 && rejected.permanentFailure().filter(PlacementFailure.CONSTRAINTS::equals).isPresent();
-        return node.getName() + ": " + reason + (alsoViolatesConstraints ? "; it does not meet the constraints either" : "");
+        return node.getName() + ": " + reason
+                + (alsoViolatesConstraints ? "; it does not meet the constraints either" : "");
     }
 
     private static String version(Node node) {

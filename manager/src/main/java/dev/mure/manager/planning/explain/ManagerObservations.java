@@ -17,8 +17,9 @@ public record ManagerObservations(Optional<String> quorumLost, Optional<Instant>
         Map<String, Instant> unreachableSince, Optional<String> invalidRootDates) {
 
     /** All managers are reachable, and there is a leader. */
-    public static final ManagerObservations HEALTHY = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
-            Optional.empty());
+    public static final ManagerObservations HEALTHY =
+            new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
+                    Optional.empty());
 
     public ManagerObservations {
         unreachableSince = Map.copyOf(unreachableSince);

@@ -2,13 +2,13 @@ package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.MeshNodes;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -56,7 +56,8 @@ final class NodeCauses {
             unreachableSince.ifPresent(since -> causes.add(new Cause.UnreachableManager(node, since)));
         }
         List<Cause.RemainingTask> remaining = node.getAvailability() == Node.Availability.DRAIN
-                ? state.tasksOnNode(node.getId()).stream().filter(TaskStates::occupiesNode).map(this::explainRemaining).toList()
+                ? state.tasksOnNode(node.getId()).stream().filter(TaskStates::occupiesNode).map(this::explainRemaining)
+                        .toList()
                 : List.of();
         if (!remaining.isEmpty()) {
             causes.add(new Cause.Draining(node, remaining));
@@ -116,10 +117,12 @@ final class NodeCauses {
             return new Cause.RemainingTask(task, "is stopping", Optional.empty());
         }
         if (Eviction.isDeferredForJob(state, task)) {
-            return new Cause.RemainingTask(task, "is a running job: the drain waits for it to finish", Optional.empty());
+            return new Cause.RemainingTask(task, "is a running job: the drain waits for it to finish",
+                    Optional.empty());
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        Optional<Task> successor = slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.holdsSlot(state, other)).findFirst();
+        Optional<Task> successor =
+                slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.holdsSlot(state, other)).findFirst();
         Optional<Cause> blockedBy = successor.flatMap(_ -> slotCauses.of(slot));
         if (blockedBy.isPresent()) {
             return new Cause.RemainingTask(task, "the task that is to take its place does not run", blockedBy);
@@ -153,7 +156,8 @@ final class NodeCauses {
         return new Cause.RemainingTask(task,
                 (service.hasMaxUnavailable() ? "max-unavailable" : "update-parallelism")
                         + " allows no further task of its service to stop"
-                        + unavailableSlot.map(slot -> " while " + SlotName.of(state, slot.tasks().getLast()) + " does not run")
+                        + unavailableSlot
+                                .map(slot -> " while " + SlotName.of(state, slot.tasks().getLast()) + " does not run")
                                 .orElse(""),
                 unavailableSlot.flatMap(slotCauses::of));
     }

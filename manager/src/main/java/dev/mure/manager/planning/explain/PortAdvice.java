@@ -36,7 +36,8 @@ final class PortAdvice {
         }
         return new Advice(
                 "end that program on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
-                publishCommand(closed.port(), closed.port().toBuilder().setPublishedPort(nextFreePort(closed.port())).build(),
+                publishCommand(closed.port(),
+                        closed.port().toBuilder().setPublishedPort(nextFreePort(closed.port())).build(),
                         service.getName()));
     }
 
@@ -50,7 +51,8 @@ final class PortAdvice {
      * tasks than nodes; a service that conflicts with another one should use the next free port.
      */
     Advice forUnschedulable(Service service, Task task, List<RejectedNode> suitable) {
-        List<RejectedNode> taken = suitable.stream().filter(node -> node.failure() == PlacementFailure.HOST_PORT).toList();
+        List<RejectedNode> taken =
+                suitable.stream().filter(node -> node.failure() == PlacementFailure.HOST_PORT).toList();
         boolean heldByOwnTasks = taken.stream()
                 .flatMap(node -> node.reasons().stream())
                 .allMatch(reason -> reason.contains(" is held by " + service.getName() + '.'));
@@ -62,7 +64,8 @@ final class PortAdvice {
                 .stream()
                 .filter(port -> suitable.stream().anyMatch(node -> isHeld(port, port.getPublishedPort(), node.node())))
                 .findFirst()
-                .map(port -> new Advice("publish another port", publishCommand(port, nextFreePort(port, suitable), service.getName())))
+                .map(port -> new Advice("publish another port",
+                        publishCommand(port, nextFreePort(port, suitable), service.getName())))
                 .orElseGet(() -> new Advice("publish another port", ""));
     }
 
@@ -110,7 +113,8 @@ final class PortAdvice {
     }
 
     private static String publishCommand(IngressPort before, IngressPort after, String service) {
-        return "mure service update --publish-rm " + formatOption(before) + " --publish-add " + formatOption(after) + ' ' + service;
+        return "mure service update --publish-rm " + formatOption(before) + " --publish-add " + formatOption(after)
+                + ' ' + service;
     }
 
     private static String formatOption(IngressPort port) {

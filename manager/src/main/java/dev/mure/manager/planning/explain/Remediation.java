@@ -120,7 +120,8 @@ final class Remediation {
                             "journalctl -u mure-agent");
             case Cause.RolloutStopped stopped -> adviseOnRollout(stopped);
             case Cause.Deployment deployment -> DeploymentCauses.advice(deployment);
-            case Cause.ClosedPort(Service service, ClosedPorts.PortProblem closed) -> portAdvice.forClosed(service, closed);
+            case Cause.ClosedPort(Service service, ClosedPorts.PortProblem closed) ->
+                    portAdvice.forClosed(service, closed);
             case Cause.NoEligibleNodes(ProblemKind problem, Service service, String _) -> switch (problem) {
                 case NO_NODES -> new Advice("add a node", ADD_NODE_COMMAND);
                 case CONSTRAINT_NOT_MET -> adviseOnConstraint(service,
@@ -131,7 +132,8 @@ final class Remediation {
             };
             case Cause.RemovalPending(Service _, List<Task> tasks) -> tasks.stream()
                     .flatMap(task -> state.node(task.getNodeId()).stream())
-                    .filter(node -> NodeUnavailability.of(node).filter(reason -> reason.kind() == NodeUnavailability.Kind.DOWN).isPresent())
+                    .filter(node -> NodeUnavailability.of(node)
+                            .filter(reason -> reason.kind() == NodeUnavailability.Kind.DOWN).isPresent())
                     .findFirst()
                     .map(node -> new Advice("start " + node.getName() + " again, or forget it if it is gone for good",
                             "mure node rm " + ShellQuoting.quote(NodeReference.of(state, node)))
@@ -164,7 +166,8 @@ final class Remediation {
      */
     private Advice makeAvailable(List<Node> nodes) {
         return nodes.stream()
-                .flatMap(node -> NodeUnavailability.of(node).map(reason -> new Cause.UnavailableNode(node, reason)).stream())
+                .flatMap(node -> NodeUnavailability.of(node).map(reason -> new Cause.UnavailableNode(node, reason))
+                        .stream())
                 .max(Comparator.comparing(closed -> switch (closed.reason().kind()) {
                     case PAUSED -> 3;
                     case DRAINED -> 2;
@@ -188,8 +191,9 @@ final class Remediation {
             case CONSTRAINT_NOT_MET ->
                     adviseOnConstraint(service, spec(unschedulable.task()),
                             preferAvailable(rejectedNodes.stream().map(RejectedNode::node).toList()));
-            case OLDER_AGENT -> new Advice("install this version of Mure on " + nameOf(rejectedNodes, PlacementFailure.OLDER_AGENT)
-                    + " and restart its agent", "systemctl restart mure-agent");
+            case OLDER_AGENT ->
+                    new Advice("install this version of Mure on " + nameOf(rejectedNodes, PlacementFailure.OLDER_AGENT)
+                            + " and restart its agent", "systemctl restart mure-agent");
             case PLATFORM_NOT_MET -> adviseOnPlatform(service);
             case NOT_SUPPORTED -> adviseOnUnsupported(service, rejectedNodes);
             case NO_NETWORKS -> adviseOnNetworks(rejectedNodes);
@@ -204,7 +208,8 @@ final class Remediation {
                                     .collect(Collectors.joining()) + service.getName());
             case MAX_REPLICAS_REACHED -> new Advice("add a node, or let one have more tasks of the service",
                     "mure service update --replicas-max-per-node "
-                            + (spec(unschedulable.task()).getPlacement().getMaxReplicas() + 1) + ' ' + service.getName());
+                            + (spec(unschedulable.task()).getPlacement().getMaxReplicas() + 1) + ' '
+                            + service.getName());
             case PORT_TAKEN -> portAdvice.forUnschedulable(service, unschedulable.task(), suitable);
             case DATA_IN_USE -> AWAIT_REMOVAL;
             case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
@@ -218,7 +223,8 @@ final class Remediation {
     }
 
     /** Recommends a smaller reservation only if a node has at least half of the reserved amount free. */
-    private static Advice adviseOnShortage(Service service, List<RejectedNode> suitable, ResourceShortage.Resource resource, String flag) {
+    private static Advice adviseOnShortage(Service service, List<RejectedNode> suitable,
+            ResourceShortage.Resource resource, String flag) {
         return suitable.stream()
                 .flatMap(node -> node.shortages().stream())
                 .filter(shortage -> shortage.resource() == resource)
@@ -236,7 +242,8 @@ final class Remediation {
      * @param node a node that does not meet the constraints
      */
     private Advice adviseOnConstraint(Service service, TaskSpec spec, Optional<Node> node) {
-        String unmet = node.flatMap(candidate -> Constraints.of(spec.getPlacement()).firstUnmetBy(candidate)).orElse("");
+        String unmet =
+                node.flatMap(candidate -> Constraints.of(spec.getPlacement()).firstUnmetBy(candidate)).orElse("");
         int equals = unmet.indexOf("==");
         if (node.isEmpty() || !unmet.startsWith(NODE_LABEL_PREFIX) || equals < 0) {
             return new Advice("add a node that meets it, or do without",
@@ -257,7 +264,8 @@ final class Remediation {
 
     private static Advice adviseOnUnsupported(Service service, List<RejectedNode> rejectedNodes) {
         boolean isCpuLimit =
-                rejectedNodes.stream().anyMatch(node -> node.reasons().stream().anyMatch(reason -> reason.endsWith(CPU_LIMIT)));
+                rejectedNodes.stream()
+                        .anyMatch(node -> node.reasons().stream().anyMatch(reason -> reason.endsWith(CPU_LIMIT)));
         return isCpuLimit
                 ? new Advice("do without the limit, or have the machine's kernel offer the cgroup controller 'cpu'",
                         "mure service update --limit-cpu 0 " + service.getName())
@@ -266,11 +274,12 @@ final class Remediation {
 
     private static Advice adviseOnNetworks(List<RejectedNode> rejectedNodes) {
         String node = nameOf(rejectedNodes, PlacementFailure.NETWORK);
-        return rejectedNodes.stream().flatMap(candidate -> candidate.reasons().stream()).anyMatch(reason -> reason.contains(" overlaps "))
-                ? new Advice("move the service to a network that has no addresses of the machine's own",
-                        "mure network create NAME")
-                : new Advice("on " + node + ", give the agent what it lacks and restart it, or add a node",
-                        "systemctl restart mure-agent");
+        return rejectedNodes.stream().flatMap(candidate -> candidate.reasons().stream())
+                .anyMatch(reason -> reason.contains(" overlaps "))
+                        ? new Advice("move the service to a network that has no addresses of the machine's own",
+                                "mure network create NAME")
+                        : new Advice("on " + node + ", give the agent what it lacks and restart it, or add a node",
+                                "systemctl restart mure-agent");
     }
 
     // ---- updates
@@ -279,14 +288,16 @@ final class Remediation {
         String name = stopped.service().getName();
         return switch (stopped.problem()) {
             case UPDATE_FAILED, UPDATE_STUCK -> Rollback.target(state, stopped.service())
-                    .map(target -> new Advice("go back to revision " + target.getNumber() + ", or update to a mended image",
+                    .map(target -> new Advice(
+                            "go back to revision " + target.getNumber() + ", or update to a mended image",
                             "mure service rollback " + name)
                             .withAction(Action.Kind.ROLL_BACK, stopped.service()))
                     .orElseGet(() -> new Advice("update to a mended image", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
-            case CANARY_WAITS -> new Advice("look whether the new tasks are good, then go on; 'mure rollout abort " + name
-                    + "' goes back", "mure rollout promote " + name)
-                    .withAction(Action.Kind.PROMOTE, stopped.service());
+            case CANARY_WAITS ->
+                    new Advice("look whether the new tasks are good, then go on; 'mure rollout abort " + name
+                            + "' goes back", "mure rollout promote " + name)
+                            .withAction(Action.Kind.PROMOTE, stopped.service());
             case ROLLED_BACK ->
                     new Advice("mend what failed, then update again", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service());

@@ -4,8 +4,8 @@ import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.rollout.SlotPriority;
+import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.CourseGate;
@@ -143,7 +143,9 @@ public final class RolloutTimelines {
     }
 
     private long estimateEnd(long beginMillis) {
-        return beginMillis == NEVER || slotDurationMillis.isEmpty() ? NEVER : beginMillis + slotDurationMillis.getAsLong();
+        return beginMillis == NEVER || slotDurationMillis.isEmpty()
+                ? NEVER
+                : beginMillis + slotDurationMillis.getAsLong();
     }
 
     private CourseSlot.Builder assignLane(CourseSlot.Builder slot, long beginMillis, long endMillis) {

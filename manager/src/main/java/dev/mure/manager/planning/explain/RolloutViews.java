@@ -91,12 +91,14 @@ public final class RolloutViews {
     private List<WaitEntry> waitingFor(Service service, Rollout rollout, List<SlotView> slots) {
         List<WaitEntry> entries = new ArrayList<>();
         if (RolloutStates.isPaused(rollout)) {
-            entries.add(new WaitEntry(canary(rollout).orElseGet(() -> new WaitCondition(Gate.PAUSE, pauseText.describe(rollout)))));
+            entries.add(new WaitEntry(
+                    canary(rollout).orElseGet(() -> new WaitCondition(Gate.PAUSE, pauseText.describe(rollout)))));
         }
         for (SlotView slot : slots) {
             waitText.of(slot).ifPresent(waiting -> entries.add(new WaitEntry(waiting.line(), waiting.toProto()
                     .setSlot(slot.slot().number())
-                    .setDeadlineClockMillis(slot.isInProgress() ? slot.progress().orElseThrow().getDeadlineClockMillis() : 0)
+                    .setDeadlineClockMillis(
+                            slot.isInProgress() ? slot.progress().orElseThrow().getDeadlineClockMillis() : 0)
                     .build())));
         }
         if (RolloutStates.isInProgress(rollout)) {
@@ -129,7 +131,8 @@ public final class RolloutViews {
         if (inProgress + delays.size() >= lanes(rollout, slots.size())) {
             return delays.stream()
                     .findFirst()
-                    .map(at -> WaitCondition.until(Gate.DELAY, "delay", at, nowMillis).withSuffix(" until the next slot"));
+                    .map(at -> WaitCondition.until(Gate.DELAY, "delay", at, nowMillis)
+                            .withSuffix(" until the next slot"));
         }
         List<Slot> allSlots = slots.stream().map(SlotView::slot).toList();
         return inProgress == 0 && service.hasMaxUnavailable()
@@ -148,10 +151,11 @@ public final class RolloutViews {
 
     private Optional<WaitCondition> progressDeadline(Rollout rollout) {
         long until = rollout.getProgressDeadlineClockMillis();
-        return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS && rollout.getWatchUntilClockMillis() <= nowMillis
-                ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
-                        .withSuffix(" for a slot to get good"))
-                : Optional.empty();
+        return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS
+                && rollout.getWatchUntilClockMillis() <= nowMillis
+                        ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
+                                .withSuffix(" for a slot to get good"))
+                        : Optional.empty();
     }
 
     /**

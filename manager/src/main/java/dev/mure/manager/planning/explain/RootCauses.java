@@ -2,10 +2,10 @@ package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.RolloutStates;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.state.store.ClusterState;
@@ -48,7 +48,8 @@ final class RootCauses {
             case Cause.Unschedulable(var _, Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
             case Cause.DataInUse(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
             case Cause.DataUnavailable(Task task, var _) -> Optional.of(task.getMeta().getCreatedAt());
-            case Cause.Failed failed -> Optional.of(firstFailure(failed.task(), failed.consecutiveRestarts()).getStatus().getAt());
+            case Cause.Failed failed ->
+                    Optional.of(firstFailure(failed.task(), failed.consecutiveRestarts()).getStatus().getAt());
             case Cause.NotRestarted(Task task) -> Optional.of(task.getStatus().getAt());
             case Cause.SlowStart(Task task) -> Optional.of(task.getStatus().getAt());
             case Cause.RolloutStopped(var _, var _, Rollout rollout) -> RolloutStates.pausedAt(rollout)
@@ -65,7 +66,8 @@ final class RootCauses {
     private Task firstFailure(Task failed, int consecutiveRestarts) {
         return consecutiveRestarts < 2
                 ? failed
-                : state.task(failed.getPredecessorId()).map(predecessor -> firstFailure(predecessor, consecutiveRestarts - 1)).orElse(failed);
+                : state.task(failed.getPredecessorId())
+                        .map(predecessor -> firstFailure(predecessor, consecutiveRestarts - 1)).orElse(failed);
     }
 
     private static Optional<Timestamp> downSince(Node node) {
@@ -85,7 +87,8 @@ final class RootCauses {
             case Cause.DataUnavailable(var _, Optional<Node> holder) -> unavailableNodes(holder.stream());
             case Cause.NodeDown(Task task) -> unavailableNodes(state.node(task.getNodeId()).stream());
             case Cause.Unschedulable(var _, var _, var rejectedNodes) ->
-                    unavailableNodes(rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty()).map(RejectedNode::node));
+                    unavailableNodes(rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty())
+                            .map(RejectedNode::node));
             case Cause.NoEligibleNodes(ProblemKind problem, var _, var _) when problem == ProblemKind.NODES_NOT_IN_USE ->
                     unavailableNodes(ClusterCapacity.candidates(state).stream());
             case Cause.RemovalPending(var _, var tasks) -> unavailableNodes(tasks.stream()

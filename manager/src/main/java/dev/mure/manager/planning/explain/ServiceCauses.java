@@ -37,7 +37,8 @@ final class ServiceCauses {
         if (service.getRemoved()) {
             return pendingRemoval(service);
         }
-        String noNodesReason = state.taskCountOfService(service.getId()) == 0 ? new TaskProblem(state).noNodesReason(service) : "";
+        String noNodesReason =
+                state.taskCountOfService(service.getId()) == 0 ? new TaskProblem(state).noNodesReason(service) : "";
         return noNodesReason.isEmpty()
                 ? state.rollout(service.getId()).flatMap(rollout -> stoppedRollout(service, rollout))
                 : Optional.of(new Cause.NoEligibleNodes(classifyNoNodes(service), service, noNodesReason));
@@ -46,7 +47,8 @@ final class ServiceCauses {
     private ProblemKind classifyNoNodes(Service service) {
         List<Node> nodes = ClusterCapacity.candidates(state);
         Revision revision = state.currentRevision(service).orElseGet(Revision::getDefaultInstance);
-        List<Node> matching = nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::isMetBy).toList();
+        List<Node> matching =
+                nodes.stream().filter(Constraints.of(revision.getTask().getPlacement())::isMetBy).toList();
         if (matching.isEmpty()) {
             return nodes.isEmpty() ? ProblemKind.NO_NODES : ProblemKind.CONSTRAINT_NOT_MET;
         }
@@ -60,8 +62,9 @@ final class ServiceCauses {
                 - Timestamps.toMillis(service.getMeta().getUpdatedAt());
         List<Task> overdue = state.tasksOfService(service.getId())
                 .stream()
-                .filter(task -> !TaskStates.isTerminal(task) && elapsed >= STOP_MARGIN_MILLIS + HeldStops.maxStopDelayMillis(service)
-                        + graceMillis(task))
+                .filter(task -> !TaskStates.isTerminal(task)
+                        && elapsed >= STOP_MARGIN_MILLIS + HeldStops.maxStopDelayMillis(service)
+                                + graceMillis(task))
                 .toList();
         return overdue.isEmpty() ? Optional.empty() : Optional.of(new Cause.RemovalPending(service, overdue));
     }
@@ -89,7 +92,8 @@ final class ServiceCauses {
             case PAUSE_CAUSE_NO_PROGRESS -> ProblemKind.UPDATE_STUCK;
             case PAUSE_CAUSE_CANARY -> ProblemKind.CANARY_WAITS;
             case PAUSE_CAUSE_STAGE -> ProblemKind.STAGE_WAITS;
-            case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_STEP, PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> ProblemKind.UPDATE_PAUSED;
+            case PAUSE_CAUSE_REQUEST, PAUSE_CAUSE_STEP, PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED ->
+                    ProblemKind.UPDATE_PAUSED;
         };
     }
 }

@@ -1,13 +1,13 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.scheduler.RejectedNode;
-import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
+import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
@@ -73,7 +73,8 @@ final class SlotCauses {
     Optional<Cause> of(Slot slot) {
         List<Task> desired = slot.desiredTasks();
         if (desired.isEmpty()) {
-            return slot.lastDesired().filter(last -> !taskProblems.describe(last).isEmpty()).map(Cause.NotRestarted::new);
+            return slot.lastDesired().filter(last -> !taskProblems.describe(last).isEmpty())
+                    .map(Cause.NotRestarted::new);
         }
         Task newest = desired.getLast();
         // A held-back successor may have no problem of its own while its predecessor has one.
@@ -123,10 +124,11 @@ final class SlotCauses {
     /** Returns the terminated predecessor that this task is a restart of, if any. */
     static Optional<Task> failedPredecessor(ClusterState state, Task task) {
         return task.hasRestart()
-                ? state.task(task.getPredecessorId()).filter(predecessor -> switch (predecessor.getStatus().getState()) {
-                    case TASK_STATE_FAILED, TASK_STATE_REJECTED, TASK_STATE_COMPLETE -> true;
-                    default -> false;
-                })
+                ? state.task(task.getPredecessorId())
+                        .filter(predecessor -> switch (predecessor.getStatus().getState()) {
+                            case TASK_STATE_FAILED, TASK_STATE_REJECTED, TASK_STATE_COMPLETE -> true;
+                            default -> false;
+                        })
                 : Optional.empty();
     }
 
@@ -152,7 +154,8 @@ final class SlotCauses {
         Optional<SortedSet<String>> holders = dataLocator.of(task).required();
         if (holders.isPresent()) {
             List<Node> holderNodes = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
-            if (holderNodes.stream().noneMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node))) {
+            if (holderNodes.stream()
+                    .noneMatch(node -> NodeUnavailability.of(node).isEmpty() && meetsConstraints(task, node))) {
                 return new Cause.DataUnavailable(task, holderNodes.stream().findFirst());
             }
         }
@@ -206,6 +209,7 @@ final class SlotCauses {
     }
 
     private static boolean anyFailsWith(List<RejectedNode> rejectedNodes, PlacementFailure permanentFailure) {
-        return rejectedNodes.stream().anyMatch(node -> node.permanentFailure().filter(permanentFailure::equals).isPresent());
+        return rejectedNodes.stream()
+                .anyMatch(node -> node.permanentFailure().filter(permanentFailure::equals).isPresent());
     }
 }

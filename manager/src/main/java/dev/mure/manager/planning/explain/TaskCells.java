@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cell;
@@ -47,10 +47,11 @@ public final class TaskCells {
 
     /** Returns the cell of any task; unspecified unless the task represents its slot or is still running. */
     public Cell of(Task task) {
-        boolean shown = EffectiveTaskState.isRunning(state, task) || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
-                .representative()
-                .filter(representative -> representative.getId().equals(task.getId()))
-                .isPresent();
+        boolean shown = EffectiveTaskState.isRunning(state, task)
+                || Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()))
+                        .representative()
+                        .filter(representative -> representative.getId().equals(task.getId()))
+                        .isPresent();
         return shown ? ofRepresentative(task) : Cell.CELL_UNSPECIFIED;
     }
 
@@ -89,7 +90,8 @@ public final class TaskCells {
             return Cell.CELL_OLDER;
         }
         boolean unconfirmed = target.get().slotsInProgress.contains(task.getSlot())
-                || (SlotCauses.mayBeCrashLooping(task, nowMillis) && SlotCauses.failedPredecessor(state, task).isPresent());
+                || (SlotCauses.mayBeCrashLooping(task, nowMillis)
+                        && SlotCauses.failedPredecessor(state, task).isPresent());
         return unconfirmed ? Cell.CELL_STARTING : Cell.CELL_RUNS;
     }
 

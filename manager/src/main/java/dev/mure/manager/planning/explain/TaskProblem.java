@@ -1,15 +1,15 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.storage.RemovalFence;
-import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Constraints;
@@ -48,13 +48,16 @@ public final class TaskProblem {
     /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
     public String describe(Task task) {
         if (TaskStates.isDesired(task)) {
-            return EffectiveTaskState.isLost(state, task) ? "its node is down" : waitReason(task) + noTrafficReason(task);
+            return EffectiveTaskState.isLost(state, task)
+                    ? "its node is down"
+                    : waitReason(task) + noTrafficReason(task);
         }
         String stopDelayReason = HeldStops.delayReason(state, task);
         if (!stopDelayReason.isEmpty()) {
             return stopDelayReason;
         }
-        String reason = isLastOfItsSlot(task) && !EffectiveTaskState.hasSucceeded(state, task) ? notRestartedReason(task) : "";
+        String reason =
+                isLastOfItsSlot(task) && !EffectiveTaskState.hasSucceeded(state, task) ? notRestartedReason(task) : "";
         return reason.isEmpty() && FailingNodes.hasFailed(task) && isAvoided(task)
                 ? task.getStatus().getError()
                         + "; its node is avoided for a while: the service fails there again and again"
@@ -101,7 +104,8 @@ public final class TaskProblem {
         Platforms platforms = state.currentRevision(service).map(Platforms::of).orElse(Platforms.ANY);
         return matching.stream().anyMatch(platforms::isMetBy)
                 ? "no node that could have it takes new tasks"
-                : platforms.firstUnmetBy(matching.getFirst()).orElseThrow() + ", the nodes are " + Platforms.formatNodePlatforms(matching);
+                : platforms.firstUnmetBy(matching.getFirst()).orElseThrow() + ", the nodes are "
+                        + Platforms.formatNodePlatforms(matching);
     }
 
     private static boolean meets(Node node, List<String> constraints) {
@@ -190,6 +194,7 @@ public final class TaskProblem {
             return false;
         }
         Slot slot = Slot.of(state, new SlotId(task.getServiceId(), task.getSlot()));
-        return slot.desiredTasks().isEmpty() && slot.lastDesired().filter(last -> last.getId().equals(task.getId())).isPresent();
+        return slot.desiredTasks().isEmpty()
+                && slot.lastDesired().filter(last -> last.getId().equals(task.getId())).isPresent();
     }
 }

@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Urgency;
 
@@ -49,7 +49,8 @@ final class Urgencies {
             case Cause.Failed failed when failed.task().getStatus().getRegistryTrouble() && isServing(state, slot) ->
                     Urgency.URGENCY_NOTE;
             case Cause.NodeDown(var task) when !task.getOnlyNodeId().isEmpty()
-                    && state.tasksOfService(task.getServiceId()).stream().anyMatch(other -> EffectiveTaskState.isRunning(state, other)) ->
+                    && state.tasksOfService(task.getServiceId()).stream()
+                            .anyMatch(other -> EffectiveTaskState.isRunning(state, other)) ->
                     Urgency.URGENCY_NOTE;
             default -> of(cause);
         };

@@ -20,7 +20,8 @@ record WaitCondition(Gate gate, String description, long untilMillis, String lin
 
     /** Creates a condition with a known end, displayed as, for example, {@code monitor: 4s left}. */
     static WaitCondition until(Gate gate, String description, long untilMillis, long nowMillis) {
-        return new WaitCondition(gate, description, untilMillis, description + ": " + TimeText.remaining(untilMillis - nowMillis) + " left");
+        return new WaitCondition(gate, description, untilMillis,
+                description + ": " + TimeText.remaining(untilMillis - nowMillis) + " left");
     }
 
     /** Returns a copy with a suffix appended to the display line. */

@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
@@ -62,10 +62,12 @@ final class WaitText {
             return new WaitCondition(Gate.PREPARATION, "is being prepared" + onNode + reason);
         }
         if (observed == TaskState.TASK_STATE_READY) {
-            return crashLoop(slot).or(() -> shutdownDelay(slot.slot())).orElseGet(() -> taskProblems.dataWaitReason(task)
-                    .or(() -> oldTaskWait(slot.slot(), task))
-                    .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other))
-                    .orElseGet(() -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start")));
+            return crashLoop(slot).or(() -> shutdownDelay(slot.slot()))
+                    .orElseGet(() -> taskProblems.dataWaitReason(task)
+                            .or(() -> oldTaskWait(slot.slot(), task))
+                            .map(other -> new WaitCondition(Gate.OLD_TASK, "is prepared" + onNode + ", " + other))
+                            .orElseGet(
+                                    () -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start")));
         }
         if (!TaskStates.isRunning(task)) {
             return taskProblems.hasHealthCheck(task)
@@ -73,7 +75,8 @@ final class WaitText {
                     : new WaitCondition(Gate.START, "is starting" + onNode);
         }
         return slot.healthyAt(task) > nowMillis
-                ? WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", min-healthy", slot.healthyAt(task), nowMillis)
+                ? WaitCondition.until(Gate.MIN_HEALTHY, "runs" + onNode + ", min-healthy", slot.healthyAt(task),
+                        nowMillis)
                 : new WaitCondition(Gate.MIN_HEALTHY, "runs" + onNode);
     }
 
@@ -104,7 +107,8 @@ final class WaitText {
             return Optional.of("waits until the old task on " + onNode + " may be stopped");
         }
         String stopDelayReason = HeldStops.delayReason(state, other.get());
-        return Optional.of("waits for the end of the old task on " + onNode + (stopDelayReason.isEmpty() ? "" : ", which " + stopDelayReason));
+        return Optional.of("waits for the end of the old task on " + onNode
+                + (stopDelayReason.isEmpty() ? "" : ", which " + stopDelayReason));
     }
 
     private Optional<WaitCondition> retry(SlotView slot) {

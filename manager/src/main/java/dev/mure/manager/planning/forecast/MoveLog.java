@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.forecast;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.forecast.Forecast.Move;
 import dev.mure.manager.planning.forecast.Forecast.Pause;
 import dev.mure.manager.planning.forecast.Forecast.Wave;
@@ -58,7 +58,8 @@ final class MoveLog {
         this.desired = desired;
         this.serviceId = desired.getId();
         for (Slot slot : Slot.existingOf(before, serviceId)) {
-            slot.desiredTasks().stream().findFirst().or(slot::lastDesired).ifPresent(task -> oldTasks.put(slot.number(), task));
+            slot.desiredTasks().stream().findFirst().or(slot::lastDesired)
+                    .ifPresent(task -> oldTasks.put(slot.number(), task));
         }
     }
 
@@ -67,7 +68,8 @@ final class MoveLog {
         recordMoves(state, new CurrentSpec(state, desired), slots);
         recordUnschedulable(state);
         // Ignore tasks last seen running on a node that is down, and slots that are pinned to such a node.
-        long running = state.tasksOfService(serviceId).stream().filter(task -> EffectiveTaskState.isRunning(state, task)).count();
+        long running = state.tasksOfService(serviceId).stream()
+                .filter(task -> EffectiveTaskState.isRunning(state, task)).count();
         long availableSlots = slots.stream()
                 .filter(slot -> slot.representative().filter(task -> EffectiveTaskState.isLost(state, task)).isEmpty())
                 .count();

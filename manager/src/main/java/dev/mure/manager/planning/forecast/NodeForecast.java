@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.forecast;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -67,7 +67,8 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         boolean waitsForJob = pending.removeIf(task -> Eviction.isDeferredForJob(updated, task));
         long lastProgressMillis = nowMillis;
         boolean withinBudget = true;
-        while (withinBudget && !pending.isEmpty() && cluster.nowMillis() - lastProgressMillis < STALL_TIMEOUT_MILLIS && cluster.step()) {
+        while (withinBudget && !pending.isEmpty() && cluster.nowMillis() - lastProgressMillis < STALL_TIMEOUT_MILLIS
+                && cluster.step()) {
             if (pending.removeIf(task -> departure(cluster.state(), task).isDone())) {
                 lastProgressMillis = cluster.nowMillis();
             }
@@ -77,7 +78,8 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         return withinBudget
                 ? new NodeForecast(leaving.stream().map(task -> departure(finalState, task)).toList(),
                         waitsForJob ? OptionalLong.empty() : OptionalLong.of(lastProgressMillis - nowMillis))
-                : new NodeForecast(leaving.stream().map(task -> partialDeparture(finalState, task)).toList(), OptionalLong.empty());
+                : new NodeForecast(leaving.stream().map(task -> partialDeparture(finalState, task)).toList(),
+                        OptionalLong.empty());
     }
 
     /**
@@ -127,6 +129,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
     }
 
     private static Optional<String> firstError(List<Task> successors) {
-        return successors.stream().map(successor -> successor.getStatus().getError()).filter(message -> !message.isEmpty()).findFirst();
+        return successors.stream().map(successor -> successor.getStatus().getError())
+                .filter(message -> !message.isEmpty()).findFirst();
     }
 }

@@ -87,8 +87,9 @@ final class OptimisticAgents {
         if (delayEnd > nowMillis) {
             delayedServices.add(task.getServiceId());
         }
-        Transition transition = new Transition(Math.max(delayEnd, nowMillis + duration(task, next.get())), nextSequence++, task.getId(),
-                task.getServiceId(), next.get());
+        Transition transition =
+                new Transition(Math.max(delayEnd, nowMillis + duration(task, next.get())), nextSequence++, task.getId(),
+                        task.getServiceId(), next.get());
         pending.put(task.getId(), transition);
         queue.add(transition);
     }

@@ -7,8 +7,8 @@ import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.orchestrator.Planners;
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
@@ -34,7 +34,8 @@ final class VirtualCluster {
         this.planning = new PlanningRound(Planners.inOrder(ids));
         Map<String, Long> startMillisByService = new HashMap<>();
         this.agents = new OptimisticAgents(
-                serviceId -> startMillisByService.computeIfAbsent(serviceId, id -> RecentStarts.medianMillis(state, id).orElse(0)));
+                serviceId -> startMillisByService.computeIfAbsent(serviceId,
+                        id -> RecentStarts.medianMillis(state, id).orElse(0)));
         this.state = state;
         this.nowMillis = nowMillis;
     }

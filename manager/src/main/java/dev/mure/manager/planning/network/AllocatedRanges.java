@@ -29,10 +29,11 @@ public final class AllocatedRanges {
     private static final int NETWORK_PREFIX = 18;
     private static final int MESH_PREFIX = 20;
     private static final int RESERVED_LARGE_RANGES = 8;
-    private static final List<Allocation> SPECIAL_PURPOSE = List.of(new Allocation(parseRange("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
-            new Allocation(parseRange("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
-            new Allocation(parseRange("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
-            new Allocation(parseRange("224.0.0.0/3"), "224.0.0.0/3, which is no single machine's"));
+    private static final List<Allocation> SPECIAL_PURPOSE =
+            List.of(new Allocation(parseRange("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
+                    new Allocation(parseRange("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
+                    new Allocation(parseRange("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
+                    new Allocation(parseRange("224.0.0.0/3"), "224.0.0.0/3, which is no single machine's"));
 
     private final List<Allocation> allocations;
 
@@ -48,7 +49,8 @@ public final class AllocatedRanges {
                             + (network.getSuperseded() ? ", which is removed once its last task has stopped" : ""))));
         }
         state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse)
-                .ifPresent(range -> allocations.add(new Allocation(range, range + ", by which nodes reach each other")));
+                .ifPresent(
+                        range -> allocations.add(new Allocation(range, range + ", by which nodes reach each other")));
         state.nodes().forEach(node -> allocations.addAll(ofHost(node)));
         return new AllocatedRanges(allocations);
     }
@@ -70,7 +72,8 @@ public final class AllocatedRanges {
 
     /** Returns a copy with one more allocated range. */
     public AllocatedRanges with(AddressRange range, String description) {
-        return new AllocatedRanges(Stream.concat(Stream.of(new Allocation(range, description)), allocations.stream()).toList());
+        return new AllocatedRanges(
+                Stream.concat(Stream.of(new Allocation(range, description)), allocations.stream()).toList());
     }
 
     /** Returns an allocation that overlaps the range, if any. */

@@ -27,7 +27,8 @@ public final class NetworkLayouts {
 
     public static NetworkLayout forNew(AddressRange range, boolean attachable) {
         SubnetLayout subnets = SubnetLayout.forNew(range, attachable);
-        return NetworkLayout.newBuilder().setVirtualIpPrefix(subnets.virtualIpPrefix()).setNodePrefix(subnets.nodePrefix())
+        return NetworkLayout.newBuilder().setVirtualIpPrefix(subnets.virtualIpPrefix())
+                .setNodePrefix(subnets.nodePrefix())
                 .build();
     }
 
@@ -45,7 +46,8 @@ public final class NetworkLayouts {
     /** Returns the mesh without the networks that an older agent would lay out wrongly. */
     public static Mesh forOlderAgents(Mesh mesh) {
         return mesh.toBuilder().clearNetworks()
-                .addAllNetworks(mesh.getNetworksList().stream().filter(network -> !network.getNetwork().hasLayout()).toList())
+                .addAllNetworks(
+                        mesh.getNetworksList().stream().filter(network -> !network.getNetwork().hasLayout()).toList())
                 .build();
     }
 }

@@ -4,6 +4,7 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
@@ -11,7 +12,6 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.DataLocator;
@@ -73,7 +73,8 @@ final class EvictionPlanner implements Planner {
         }
         return changed.slotsIn(state)
                 .stream()
-                .filter(slot -> slot.desiredTasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).count() > 1
+                .filter(slot -> slot.desiredTasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task))
+                        .count() > 1
                         || slot.desiredTasks().stream().anyMatch(task -> Eviction.isDue(state, task)))
                 .map(slot -> slot.id().serviceId())
                 .collect(Collectors.toSet());
@@ -160,7 +161,8 @@ final class EvictionPlanner implements Planner {
 
         /** Returns the oldest serving task. A newer one, if any, is its replacement. */
         private Optional<Task> servingTask(Slot slot) {
-            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)).findFirst();
+            return slot.desiredTasks().stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task))
+                    .findFirst();
         }
 
         private Optional<Task> successor(Slot slot) {
@@ -200,10 +202,11 @@ final class EvictionPlanner implements Planner {
          * is reactivated.
          */
         private boolean waitsForNode(Task successor, Task old) {
-            return EffectiveTaskState.isUnassigned(successor) && dataLocator.of(successor).isOnly(old.getNodeId()) && state
-                    .node(old.getNodeId())
-                    .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
-                    .isPresent();
+            return EffectiveTaskState.isUnassigned(successor) && dataLocator.of(successor).isOnly(old.getNodeId())
+                    && state
+                            .node(old.getNodeId())
+                            .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
+                            .isPresent();
         }
 
         /**
@@ -225,7 +228,8 @@ final class EvictionPlanner implements Planner {
                 plan.wakeAt(TimerKey.service(service.getId()), notBefore);
                 return false;
             }
-            boolean mayStartFirst = TaskStates.isRunning(old) && allowsStartFirst() && !dataLocator.isTiedToItsNode(old);
+            boolean mayStartFirst =
+                    TaskStates.isRunning(old) && allowsStartFirst() && !dataLocator.isTiedToItsNode(old);
             if (mayStartFirst && !slot.hasNoStoppingTasks(state)) {
                 return false;
             }
@@ -233,7 +237,8 @@ final class EvictionPlanner implements Planner {
             boolean startFirst = mayStartFirst && choosesStartFirst(old);
             Task.Builder successor = NewTask.heldBack(ids, slot.id(), revisionFor(old), Optional.of(old));
             if (consecutiveRestarts > 0) {
-                successor.setRestart(Restart.newBuilder().setInARow(consecutiveRestarts).setAttempts(old.getRestart().getAttempts()));
+                successor.setRestart(Restart.newBuilder().setInARow(consecutiveRestarts)
+                        .setAttempts(old.getRestart().getAttempts()));
             }
             if (startFirst) {
                 successor.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
@@ -260,7 +265,8 @@ final class EvictionPlanner implements Planner {
         private boolean choosesStartFirst(Task old) {
             return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
                     || state.revision(service.getId(), revisionFor(old))
-                            .filter(revision -> ClusterCapacity.startFirstBlocker(state, service, revision, old).isEmpty())
+                            .filter(revision -> ClusterCapacity.startFirstBlocker(state, service, revision, old)
+                                    .isEmpty())
                             .isPresent();
         }
 

@@ -91,7 +91,8 @@ public final class GlobalPlanner implements Planner {
     }
 
     private void createSlots(ClusterState state, Service service, List<Node> nodes, Plan.Builder plan) {
-        Set<Integer> usedNumbers = Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
+        Set<Integer> usedNumbers =
+                Slot.allOf(state, service.getId()).stream().map(Slot::number).collect(Collectors.toSet());
         boolean fenced = !nodes.isEmpty() && new RemovalFence(state).mayBlock(service);
         int number = 1;
         for (Node node : nodes) {
@@ -133,8 +134,9 @@ public final class GlobalPlanner implements Planner {
         CurrentSpec current = new CurrentSpec(state, service);
         return slot.desiredTasks().isEmpty()
                 ? slot.tasks().stream().anyMatch(current::isInCurrentRun)
-                : slot.desiredTasks().stream().anyMatch(task -> current.isInCurrentRun(task) && Eviction.isStartedJob(state, task)
-                        && (TaskStates.isTerminal(task) || state.node(task.getNodeId()).isPresent()));
+                : slot.desiredTasks().stream()
+                        .anyMatch(task -> current.isInCurrentRun(task) && Eviction.isStartedJob(state, task)
+                                && (TaskStates.isTerminal(task) || state.node(task.getNodeId()).isPresent()));
     }
 
     /** True if at least one node is eligible for a slot of the service. */

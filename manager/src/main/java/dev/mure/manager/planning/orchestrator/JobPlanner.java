@@ -2,6 +2,7 @@ package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
@@ -9,7 +10,6 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
@@ -69,7 +69,8 @@ final class JobPlanner implements Planner {
                 reschedule(state, slot, current, plan);
             }
         }
-        long active = slots.stream().filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun)).count();
+        long active =
+                slots.stream().filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun)).count();
         long free = service.hasGlobal() ? batchSize : service.getJob().getMaxConcurrent() - active;
         List<Slot> waiting = slots.stream().filter(slot -> !hasStarted(slot, current)).toList();
         List<Task> newTasks = new ArrayList<>();
@@ -117,7 +118,8 @@ final class JobPlanner implements Planner {
         }
         // A partially applied plan may already have created the replacement.
         if (slot.desiredTasks().stream()
-                .noneMatch(task -> task.getRevision() == current.revision() && EffectiveTaskState.holdsSlot(state, task))) {
+                .noneMatch(task -> task.getRevision() == current.revision()
+                        && EffectiveTaskState.holdsSlot(state, task))) {
             plan.create(NewTask.replacing(ids, outdated.getLast(), current.revision()).build());
         }
         outdated.forEach(task -> plan.setDesiredState(task, TaskState.TASK_STATE_REMOVE));
@@ -136,7 +138,8 @@ final class JobPlanner implements Planner {
         return surplus <= 0
                 ? List.of()
                 : slots.stream()
-                        .sorted(Comparator.comparing((Slot slot) -> slot.desiredTasks().isEmpty() && hasStarted(slot, current))
+                        .sorted(Comparator
+                                .comparing((Slot slot) -> slot.desiredTasks().isEmpty() && hasStarted(slot, current))
                                 .thenComparing(Comparator.comparingInt(Slot::number).reversed()))
                         .limit(surplus)
                         .toList();

@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;

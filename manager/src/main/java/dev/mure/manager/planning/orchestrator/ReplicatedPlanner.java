@@ -121,14 +121,16 @@ final class ReplicatedPlanner implements Planner {
         }
 
         private int indexOnNode(Slot slot, Map<String, Integer> replicasByNode) {
-            List<Task> holding = slot.tasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).toList();
+            List<Task> holding =
+                    slot.tasks().stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).toList();
             return holding.size() == 1 && !EffectiveTaskState.isUnassigned(holding.getFirst())
                     ? replicasByNode.merge(holding.getFirst().getNodeId(), 1, Integer::sum)
                     : Integer.MAX_VALUE;
         }
 
         private boolean isRunning(Slot slot) {
-            return slot.tasks().stream().anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
+            return slot.tasks().stream()
+                    .anyMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
         }
 
         private record Ranked(Slot slot, int indexOnNode) {}

@@ -1,11 +1,11 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Restart;
@@ -135,7 +135,9 @@ final class RestartPolicyRule {
     static long delayMillis(RestartPolicy policy, int consecutiveRestarts) {
         long delay = StateTime.millis(policy.getDelay());
         if (delay == 0) {
-            return consecutiveRestarts < 2 ? 0 : backoff(MIN_DELAY_MILLIS, consecutiveRestarts - 2, maxDelayMillis(policy));
+            return consecutiveRestarts < 2
+                    ? 0
+                    : backoff(MIN_DELAY_MILLIS, consecutiveRestarts - 2, maxDelayMillis(policy));
         }
         return backoff(delay, consecutiveRestarts - 1, maxDelayMillis(policy));
     }
@@ -160,7 +162,9 @@ final class RestartPolicyRule {
         long windowStart = endMillis(task) - StateTime.millis(policy.getWindow());
         int first = restarts.size();
         for (int consecutiveRestarts = task.getRestart().getInARow(); first > 0; consecutiveRestarts--) {
-            windowStart -= consecutiveRestarts > 0 ? delayMillis(policy, consecutiveRestarts) - StateTime.millis(policy.getDelay()) : 0;
+            windowStart -= consecutiveRestarts > 0
+                    ? delayMillis(policy, consecutiveRestarts) - StateTime.millis(policy.getDelay())
+                    : 0;
             if (restarts.get(first - 1) <= windowStart) {
                 break;
             }

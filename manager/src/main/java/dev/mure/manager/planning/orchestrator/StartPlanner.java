@@ -1,13 +1,13 @@
 package dev.mure.manager.planning.orchestrator;
 
-import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
@@ -68,7 +68,8 @@ final class StartPlanner implements Planner {
             return;
         }
         List<Task> others = slot.otherTasks(task);
-        if (others.stream().anyMatch(other -> EffectiveTaskState.holdsSlot(state, other) && !isHeldBack(state, other))) {
+        if (others.stream()
+                .anyMatch(other -> EffectiveTaskState.holdsSlot(state, other) && !isHeldBack(state, other))) {
             return;
         }
         long delayEnd = RestartDelay.endMillis(state, task);

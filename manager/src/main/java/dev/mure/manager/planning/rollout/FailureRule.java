@@ -1,7 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Node;

@@ -2,12 +2,12 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -48,7 +48,8 @@ public final class RevisionPlanner implements Planner {
                 reportedDigest(changedSlots, current.get()).ifPresent(next::setImageDigest);
             }
             if (current.get().getImageDetails().getVolumesCount() == 0) {
-                reportedVolumes(changedSlots, current.get()).ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
+                reportedVolumes(changedSlots, current.get())
+                        .ifPresent(paths -> next.getImageDetailsBuilder().addAllVolumes(paths));
             }
             if (!current.get().getStable() && isIdle(state, service)) {
                 markIfStable(state, service, changedSlots, next, nowMillis, plan);
@@ -89,7 +90,8 @@ public final class RevisionPlanner implements Planner {
                 || RolloutStates.isInProgress(existing) || RolloutStates.isPaused(existing)).isEmpty();
     }
 
-    private static void markIfStable(ClusterState state, Service service, List<Slot> changedSlots, Revision.Builder revision,
+    private static void markIfStable(ClusterState state, Service service, List<Slot> changedSlots,
+            Revision.Builder revision,
             long nowMillis, Plan.Builder plan) {
         CurrentSpec current = new CurrentSpec(state, service);
         // Fast path: usually one of the changed slots is not running yet, and there may be thousands of others.
@@ -138,7 +140,8 @@ public final class RevisionPlanner implements Planner {
 
     private static Optional<Task> completedTask(ClusterState state, CurrentSpec current, Slot slot) {
         return slot.desiredTasks().isEmpty()
-                ? slot.lastDesired().filter(task -> EffectiveTaskState.hasSucceeded(state, task) && current.isUpToDate(task))
+                ? slot.lastDesired()
+                        .filter(task -> EffectiveTaskState.hasSucceeded(state, task) && current.isUpToDate(task))
                 : Optional.empty();
     }
 }

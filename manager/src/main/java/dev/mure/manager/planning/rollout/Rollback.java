@@ -32,7 +32,8 @@ public final class Rollback {
         List<Revision> others = state.revisionsOf(service.getId())
                 .stream()
                 .filter(revision -> revision.getNumber() != service.getRevision())
-                .filter(revision -> current.filter(currentRevision -> CurrentSpec.equal(currentRevision, revision)).isEmpty())
+                .filter(revision -> current.filter(currentRevision -> CurrentSpec.equal(currentRevision, revision))
+                        .isEmpty())
                 .filter(revision -> FileReference.firstMissing(state, revision.getTask()).isEmpty()
                         && TaskNetworks.firstMissing(state, revision.getTask()).isEmpty())
                 .toList();
@@ -54,7 +55,8 @@ public final class Rollback {
             long nowMillis) {
         Service rolledBack = service.toBuilder().setRevision(target.getNumber()).build();
         Rollout rollout =
-                RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message, nowMillis);
+                RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message,
+                        nowMillis);
         return List.of(
                 Mutation.newBuilder().setPutRollout(rollout).build(),
                 Mutation.newBuilder().setPutService(rolledBack).build());

@@ -91,7 +91,8 @@ public final class RolloutControl {
             return new Outcome.Rejected("service " + service.getName() + " is on its way back already, to revision "
                     + existing.get().getToRevision() + ": pause it, or update the service");
         }
-        if (existing.filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)).isEmpty()) {
+        if (existing.filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                .isEmpty()) {
             return new Outcome.Rejected("service " + service.getName()
                     + " has no update in progress: to go back from a finished one use `service rollback`");
         }
@@ -118,7 +119,8 @@ public final class RolloutControl {
             int slots = rollout.getSlotsTotal();
             long monitorStart = rollout.getWatchUntilClockMillis()
                     - UpdatePolicy.of(service, rollout.getPolicy(), slots).finalMonitorMillis();
-            rollout.setWatchUntilClockMillis(monitorStart + UpdatePolicy.of(service, policy, slots).finalMonitorMillis());
+            rollout.setWatchUntilClockMillis(
+                    monitorStart + UpdatePolicy.of(service, policy, slots).finalMonitorMillis());
         }
         return rollout.setPolicy(policy);
     }
@@ -169,7 +171,8 @@ public final class RolloutControl {
         RolloutDraft progress = new RolloutDraft(paused);
         Rollout resumed = resetFailures
                 ? RolloutStart.resumeAndReset(state, service, paused, nowMillis)
-                : RolloutStart.resume(paused, UpdatePolicy.of(service, paused.getPolicy(), transitions.size()), nowMillis);
+                : RolloutStart.resume(paused, UpdatePolicy.of(service, paused.getPolicy(), transitions.size()),
+                        nowMillis);
         Rollout.Builder next = resumed.toBuilder();
         Stages.pass(next, progress.started());
         List<Mutation> mutations = new ArrayList<>();

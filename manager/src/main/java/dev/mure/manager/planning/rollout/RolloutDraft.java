@@ -97,7 +97,8 @@ final class RolloutDraft {
      */
     void settle(SlotProgress.Builder slot, long atMillis, UpdatePolicy policy) {
         slot.setSettledClockMillis(Math.max(1, atMillis));
-        rollout.setWatchUntilClockMillis(Math.max(rollout.getWatchUntilClockMillis(), atMillis + policy.finalMonitorMillis()));
+        rollout.setWatchUntilClockMillis(
+                Math.max(rollout.getWatchUntilClockMillis(), atMillis + policy.finalMonitorMillis()));
     }
 
     /**

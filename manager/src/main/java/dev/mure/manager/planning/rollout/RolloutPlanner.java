@@ -89,8 +89,9 @@ public final class RolloutPlanner implements Planner {
         Optional<Rollout> current = currentRollout(state, service, transitions, existing, nowMillis);
         if (current.isPresent()) {
             Plan.Builder taskPlan = new Plan.Builder();
-            Rollout next = new RolloutRound(state, service, current.get().getPolicy(), slots, transitions, ids, nowMillis)
-                    .advance(current.get(), taskPlan);
+            Rollout next =
+                    new RolloutRound(state, service, current.get().getPolicy(), slots, transitions, ids, nowMillis)
+                            .advance(current.get(), taskPlan);
             if (!existing.equals(Optional.of(next))) {
                 // Store the rollout first, so that no slot is modified before it is recorded as started, even if the
                 // plan is only partially applied.
@@ -107,7 +108,8 @@ public final class RolloutPlanner implements Planner {
      * if the existing rollout targets another revision and no slot needs updating, as when an update is reverted before
      * it started.
      */
-    private static Optional<Rollout> currentRollout(ClusterState state, Service service, List<SlotTransition> transitions,
+    private static Optional<Rollout> currentRollout(ClusterState state, Service service,
+            List<SlotTransition> transitions,
             Optional<Rollout> existing,
             long nowMillis) {
         return existing.filter(rollout -> rollout.getToRevision() == service.getRevision())

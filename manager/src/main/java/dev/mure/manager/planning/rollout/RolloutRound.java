@@ -1,13 +1,13 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.DisruptionBudget;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.RemovalFence;
@@ -46,7 +46,8 @@ final class RolloutRound {
     private final IdSource ids;
     private final long nowMillis;
 
-    RolloutRound(ClusterState state, Service service, UpdateConfig config, List<Slot> slots, List<SlotTransition> transitions,
+    RolloutRound(ClusterState state, Service service, UpdateConfig config, List<Slot> slots,
+            List<SlotTransition> transitions,
             IdSource ids, long nowMillis) {
         this.state = state;
         this.service = service;
@@ -67,12 +68,14 @@ final class RolloutRound {
         RolloutDraft progress = new RolloutDraft(existing);
         progress.retain(slots.stream().map(Slot::number).collect(Collectors.toSet()), nowMillis);
         progress.suspendDeadlines(
-                transitions.stream().filter(transition -> !transition.waitsForRegistry() && dataWaitReason(transition).isEmpty())
+                transitions.stream()
+                        .filter(transition -> !transition.waitsForRegistry() && dataWaitReason(transition).isEmpty())
                         .map(SlotTransition::number)
                         .collect(Collectors.toSet()),
                 nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
         adoptOverlappingSlots(progress);
-        Optional<Task> failedTask = new SlotOutcomes(state, service, policy, nowMillis).record(transitions, progress, plan);
+        Optional<Task> failedTask =
+                new SlotOutcomes(state, service, policy, nowMillis).record(transitions, progress, plan);
         if (failedTask.isPresent() && actsOnFailures(progress)
                 && policy.exceedsFailureRatio(progress.failureCount(), progress.rollout().getSlotsTotal())) {
             String reason = RolloutTransitions.dueToFailureOf(failedTask.get().getId());
@@ -82,14 +85,16 @@ final class RolloutRound {
             }
         }
         if (isInProgress(progress) && progressDeadlineExceeded(progress, plan)) {
-            String reason = RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), describeBlocker(progress));
+            String reason =
+                    RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), describeBlocker(progress));
             Optional<Rollout> rollback = rollBackOrPause(PauseCause.PAUSE_CAUSE_NO_PROGRESS, reason, progress);
             if (rollback.isPresent()) {
                 return rollback.get();
             }
         }
         advanceStartedSlots(progress, plan);
-        SlotTransition.waitingForNode(state, service, slots).forEach(transition -> cancelIfNotStarted(transition, progress, plan));
+        SlotTransition.waitingForNode(state, service, slots)
+                .forEach(transition -> cancelIfNotStarted(transition, progress, plan));
         if (isInProgress(progress)) {
             new Stages(policy, nowMillis).pauseOrPass(state, transitions, progress).ifPresent(at -> wakeAt(at, plan));
         }
@@ -146,7 +151,8 @@ final class RolloutRound {
                 && !RolloutStates.isRollback(rollout.buildPartial());
         Optional<Revision> target = shouldRollBack ? Rollback.target(state, service) : Optional.empty();
         if (target.isEmpty()) {
-            RolloutTransitions.pause(rollout, cause, shouldRollBack ? reason + "; there is no stable revision to go back to" : reason,
+            RolloutTransitions.pause(rollout, cause,
+                    shouldRollBack ? reason + "; there is no stable revision to go back to" : reason,
                     StateTime.wallTime(state, nowMillis));
             return Optional.empty();
         }
@@ -202,7 +208,8 @@ final class RolloutRound {
     private void advanceStartedSlots(RolloutDraft progress, Plan.Builder plan) {
         boolean inProgress = isInProgress(progress);
         DisruptionBudget budget =
-                new DisruptionBudget(state, service, transitions.stream().map(SlotTransition::slot).toList(), nowMillis);
+                new DisruptionBudget(state, service, transitions.stream().map(SlotTransition::slot).toList(),
+                        nowMillis);
         int mayStop = budget.remaining();
         long maySurge = policy.lanes() - transitions.stream().filter(SlotTransition::runsAlongside).count();
         for (SlotTransition transition : transitions) {
@@ -214,7 +221,8 @@ final class RolloutRound {
             if (transition.successor().isEmpty()) {
                 retryIfDue(transition, slot.get(), progress, plan);
             } else if (isStartFirst(transition, slot.get())) {
-                maySurge -= advanceStartFirst(transition, slot.get(), inProgress && maySurge > 0, progress, plan) ? 1 : 0;
+                maySurge -=
+                        advanceStartFirst(transition, slot.get(), inProgress && maySurge > 0, progress, plan) ? 1 : 0;
             } else if (transition.isDirty()) {
                 if (mayStop <= 0 && transition.isRunning() && transition.isReadyToSwap()) {
                     budget.growsAtMillis().ifPresent(at -> wakeAt(at, plan));
@@ -237,8 +245,10 @@ final class RolloutRound {
      * Restarts a slot that has a lane but no new task. That happens if the new task was lost with its node before the
      * swap, failed and must be retried before the slot serves, or was removed by a resume.
      */
-    private void retryIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
-        boolean missing = transition.isDirty() || (slot.getRetryClockMillis() > 0 && transition.isPermanentlyTerminated());
+    private void retryIfDue(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
+            Plan.Builder plan) {
+        boolean missing =
+                transition.isDirty() || (slot.getRetryClockMillis() > 0 && transition.isPermanentlyTerminated());
         if (!missing || slot.getSettledClockMillis() > 0 || !isInProgress(progress)) {
             return;
         }
@@ -253,8 +263,9 @@ final class RolloutRound {
     private boolean swap(SlotTransition transition, boolean inProgress, boolean mayStop, SlotProgress.Builder slot,
             Plan.Builder plan) {
         // An old task whose node was lost may reappear alongside a new task that has taken over meanwhile.
-        boolean shouldSwap = slot.getGood() || (inProgress && transition.isReadyToSwap() && dataWaitReason(transition).isEmpty()
-                && (mayStop || !transition.isRunning()));
+        boolean shouldSwap =
+                slot.getGood() || (inProgress && transition.isReadyToSwap() && dataWaitReason(transition).isEmpty()
+                        && (mayStop || !transition.isRunning()));
         boolean stopsRunningTask = false;
         if (shouldSwap && !transition.serving().isEmpty()) {
             slot.setDeadlineClockMillis(deadline(transition));
@@ -272,7 +283,8 @@ final class RolloutRound {
      * Advances a start-first slot: the new task runs alongside the old one and takes over once it is healthy. Returns
      * true if this call starts the new task.
      */
-    private boolean advanceStartFirst(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge, RolloutDraft progress,
+    private boolean advanceStartFirst(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge,
+            RolloutDraft progress,
             Plan.Builder plan) {
         Task successor = transition.successor().orElseThrow();
         if (slot.getGood()) {
@@ -352,7 +364,8 @@ final class RolloutRound {
     }
 
     private List<SlotTransition> dueSlots(RolloutDraft progress, Plan.Builder plan) {
-        return transitions.stream().filter(transition -> transition.isDirty() && isDue(transition, progress, plan)).toList();
+        return transitions.stream().filter(transition -> transition.isDirty() && isDue(transition, progress, plan))
+                .toList();
     }
 
     private Stream<SlotTransition> byPriority(List<SlotTransition> due, RolloutDraft progress) {
@@ -360,7 +373,8 @@ final class RolloutRound {
     }
 
     private boolean occupiesLane(SlotTransition transition, RolloutDraft progress) {
-        return progress.find(transition.number()).filter(slot -> nowMillis < RolloutDraft.laneFreeAt(slot, policy)).isPresent();
+        return progress.find(transition.number()).filter(slot -> nowMillis < RolloutDraft.laneFreeAt(slot, policy))
+                .isPresent();
     }
 
     private boolean isDue(SlotTransition transition, RolloutDraft progress, Plan.Builder plan) {
@@ -407,7 +421,8 @@ final class RolloutRound {
             return;
         }
         byPriority(dueSlots(progress, plan), progress)
-                .filter(transition -> !progress.started(transition.number()) && transition.isRunning() && transition.successor().isEmpty())
+                .filter(transition -> !progress.started(transition.number()) && transition.isRunning()
+                        && transition.successor().isEmpty())
                 .limit(limit - prepared)
                 .forEach(transition -> createTask(transition, plan));
     }
@@ -426,7 +441,8 @@ final class RolloutRound {
 
     /** True if every slot is on the new revision and none is in progress. */
     private boolean allSlotsUpdated(RolloutDraft progress) {
-        return transitions.stream().noneMatch(transition -> transition.isDirty() || progress.isInProgress(transition.number()));
+        return transitions.stream()
+                .noneMatch(transition -> transition.isDirty() || progress.isInProgress(transition.number()));
     }
 
     private void completeIfDone(RolloutDraft progress, Plan.Builder plan) {

@@ -40,8 +40,10 @@ final class RolloutStart {
                 .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
                 .map(SlotProgress::getSlot)
                 .collect(Collectors.toSet());
-        List<SlotTransition> remaining = transitions.stream().filter(transition -> inProgress.contains(transition.number()) && !transition.isRunning()).toList();
-        List<SlotTransition> toUpdate = transitions.stream().filter(transition -> transition.isDirty() || remaining.contains(transition)).toList();
+        List<SlotTransition> remaining = transitions.stream()
+                .filter(transition -> inProgress.contains(transition.number()) && !transition.isRunning()).toList();
+        List<SlotTransition> toUpdate = transitions.stream()
+                .filter(transition -> transition.isDirty() || remaining.contains(transition)).toList();
         UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), transitions.size());
         return toUpdate.isEmpty()
                 ? Optional.empty()
@@ -52,7 +54,8 @@ final class RolloutStart {
                         .setFromRevision(mostCommonRevision(toUpdate))
                         .setToRevision(service.getRevision())
                         .setSlotsTotal(toUpdate.size())
-                        .addAllSlots(remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList())
+                        .addAllSlots(
+                                remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList())
                         .build());
     }
 
@@ -67,8 +70,9 @@ final class RolloutStart {
             String message, long nowMillis) {
         List<SlotTransition> transitions = SlotTransition.allOf(state, rolledBack);
         UpdatePolicy policy = UpdatePolicy.of(service, service.getRollback(), transitions.size());
-        Optional<Rollout> started = forUpdate(state, rolledBack.toBuilder().setUpdate(service.getRollback()).build(), transitions,
-                replaced, nowMillis);
+        Optional<Rollout> started =
+                forUpdate(state, rolledBack.toBuilder().setUpdate(service.getRollback()).build(), transitions,
+                        replaced, nowMillis);
         Rollout.Builder rollout = started.map(Rollout::toBuilder)
                 .orElseGet(() -> initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
                         .setStartedAt(StateTime.wallTime(state, nowMillis))
@@ -148,7 +152,9 @@ final class RolloutStart {
 
     private static long mostCommonRevision(List<SlotTransition> transitions) {
         Map<Long, Long> counts = transitions.stream()
-                .flatMap(transition -> transition.oldTasks().isEmpty() ? transition.slot().lastDesired().stream() : Stream.of(transition.oldTasks().getFirst()))
+                .flatMap(transition -> transition.oldTasks().isEmpty()
+                        ? transition.slot().lastDesired().stream()
+                        : Stream.of(transition.oldTasks().getFirst()))
                 .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
         Optional<Map.Entry<Long, Long>> mostCommon = counts.entrySet()
                 .stream()

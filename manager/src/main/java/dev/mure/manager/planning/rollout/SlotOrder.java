@@ -42,7 +42,8 @@ final class SlotOrder {
 
     /** True if a new task that was to start first is unschedulable, and AUTO allows falling back to stop-first. */
     boolean mustStopFirst(Task successor) {
-        return configured == Order.AUTO && successor.getNodeId().isEmpty() && !successor.getStatus().getError().isEmpty();
+        return configured == Order.AUTO && successor.getNodeId().isEmpty()
+                && !successor.getStatus().getError().isEmpty();
     }
 
     private Optional<String> stopFirstReason(SlotTransition transition) {

@@ -50,8 +50,10 @@ final class SlotOutcomes {
                 continue;
             }
             SlotProgress.Builder slot = progress.getOrCreate(transition.number());
-            boolean tolerated = failureRule.isFailure(terminated) && FailureRule.tolerate(terminated, slot, !transition.serving().isEmpty());
-            if (failureRule.isFailure(terminated) && !tolerated && countFailure(terminated, terminated.getStatus().getError(), slot, progress)) {
+            boolean tolerated = failureRule.isFailure(terminated)
+                    && FailureRule.tolerate(terminated, slot, !transition.serving().isEmpty());
+            if (failureRule.isFailure(terminated) && !tolerated
+                    && countFailure(terminated, terminated.getStatus().getError(), slot, progress)) {
                 firstFailed = firstFailed.or(() -> Optional.of(terminated));
             }
             if (!transition.serving().isEmpty()) {
@@ -108,7 +110,8 @@ final class SlotOutcomes {
      * serve, the slot settles only once a task is actually running, because an earlier swap may have left it without
      * one. A tolerated failure does not settle the slot.
      */
-    private void settleIfDone(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress, Plan.Builder plan) {
+    private void settleIfDone(SlotTransition transition, SlotProgress.Builder slot, RolloutDraft progress,
+            Plan.Builder plan) {
         boolean retrying = slot.getRetryClockMillis() > 0 && transition.isDirty();
         boolean tolerated = slot.getFailedTaskId().isEmpty() && slot.getInfrastructureFailures() > 0;
         if (retrying) {
@@ -119,14 +122,16 @@ final class SlotOutcomes {
             Task terminated = transition.terminatedSuccessors().getFirst();
             if (!terminated.getId().equals(slot.getLastInfrastructureTaskId())) {
                 long runningSince = terminated.getStatus().getRunningClockMillis();
-                progress.settle(slot, runningSince > 0 ? runningSince : terminated.getStatus().getClockMillis(), policy);
+                progress.settle(slot, runningSince > 0 ? runningSince : terminated.getStatus().getClockMillis(),
+                        policy);
             }
         } else if (!transition.isDirty() && transition.isPermanentlyTerminated() && slot.getRetryClockMillis() == 0) {
             progress.settle(slot, nowMillis, policy);
             slot.setGood(transition.slot().lastDesired().filter(SlotOutcomes::isComplete).isPresent());
             progress.recordProgress(nowMillis, policy);
         } else {
-            transition.successor().filter(TaskStates::isRunning).ifPresent(task -> settleWhenHealthy(task, slot, progress, plan));
+            transition.successor().filter(TaskStates::isRunning)
+                    .ifPresent(task -> settleWhenHealthy(task, slot, progress, plan));
         }
     }
 
@@ -153,7 +158,8 @@ final class SlotOutcomes {
      */
     private boolean isOverdue(SlotTransition transition, SlotProgress.Builder slot, Plan.Builder plan) {
         boolean waitsForBudget =
-                slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap() && transition.isRunning();
+                slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap()
+                        && transition.isRunning();
         if (waitsForBudget || slot.getDeadlineClockMillis() == 0) {
             return false;
         }
@@ -167,8 +173,10 @@ final class SlotOutcomes {
         String error = overdue.getStatus().getError().isEmpty()
                 ? overdue.getStatus().getMessage()
                 : overdue.getStatus().getError();
-        boolean counted = countFailure(overdue, "not running within " + RolloutTransitions.formatDuration(policy.startDeadlineMillis())
-                + (error.isEmpty() ? "" : ": " + error), slot, progress);
+        boolean counted = countFailure(overdue,
+                "not running within " + RolloutTransitions.formatDuration(policy.startDeadlineMillis())
+                        + (error.isEmpty() ? "" : ": " + error),
+                slot, progress);
         if (!transition.serving().isEmpty()) {
             slot.setRetryClockMillis(Math.max(nowMillis + 1, failureRule.retryAt(overdue)));
         }

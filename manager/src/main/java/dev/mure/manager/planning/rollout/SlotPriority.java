@@ -32,7 +32,8 @@ public final class SlotPriority {
                         .filter(slot -> !slot.getFailedTaskId().isEmpty())
                         .isPresent())
                 .thenComparing(SlotTransition::isRunning)
-                .thenComparing(transition -> transition.serving().stream().noneMatch(task -> Eviction.isDue(state, task)))
+                .thenComparing(
+                        transition -> transition.serving().stream().noneMatch(task -> Eviction.isDue(state, task)))
                 .thenComparingInt(SlotTransition::number);
     }
 }

@@ -1,11 +1,11 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -45,15 +45,20 @@ final class SlotTransition {
         superfluous = desired.size() < 2 ? List.of() : superfluous(state, target, desired, rolloutInProgress);
         for (Task task : desired) {
             if (!superfluous.contains(task)) {
-                (target.isUpToDate(task) && (rolloutInProgress || !isEvictionSuccessor(target, desired, task)) ? newTasks : oldTasks).add(task);
+                (target.isUpToDate(task) && (rolloutInProgress || !isEvictionSuccessor(target, desired, task))
+                        ? newTasks
+                        : oldTasks).add(task);
             }
         }
         successor = newTasks.stream().filter(task -> EffectiveTaskState.holdsSlot(state, task)).findFirst();
-        serving = oldTasks.isEmpty() ? List.of() : oldTasks.stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)).toList();
+        serving = oldTasks.isEmpty()
+                ? List.of()
+                : oldTasks.stream().filter(task -> EffectiveTaskState.mayBeRunning(state, task)).toList();
         dirty = (newTasks.isEmpty() && oldTasks.isEmpty())
                 ? slot.lastDesired().filter(last -> !target.isUpToDate(last)).isPresent()
                 : !oldTasks.isEmpty();
-        running = desired.stream().anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
+        running = desired.stream()
+                .anyMatch(task -> TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
     }
 
     /** Returns the service's slots that can be updated, sorted by number. */
@@ -75,7 +80,8 @@ final class SlotTransition {
         return service.hasGlobal() ? select(state, service, slots, false) : List.of();
     }
 
-    private static List<SlotTransition> select(ClusterState state, Service service, List<Slot> slots, boolean updatable) {
+    private static List<SlotTransition> select(ClusterState state, Service service, List<Slot> slots,
+            boolean updatable) {
         CurrentSpec target = new CurrentSpec(state, service);
         boolean rolloutInProgress = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent();
         return slots.stream()
@@ -96,7 +102,8 @@ final class SlotTransition {
                 .filter(node -> node.getAvailability() == Node.Availability.ACTIVE
                         || slot.desiredTasks()
                                 .stream()
-                                .anyMatch(task -> target.isUpToDate(task) && EffectiveTaskState.mayBeRunning(state, task)))
+                                .anyMatch(task -> target.isUpToDate(task)
+                                        && EffectiveTaskState.mayBeRunning(state, task)))
                 .isPresent();
     }
 
@@ -118,7 +125,8 @@ final class SlotTransition {
                 .min(Comparator.comparing((Task task) -> !TaskStates.isRunning(task)));
         return primary.isEmpty()
                 ? List.of()
-                : desired.stream().filter(task -> superfluous(state, target, primary.get(), task, rolloutInProgress)).toList();
+                : desired.stream().filter(task -> superfluous(state, target, primary.get(), task, rolloutInProgress))
+                        .toList();
     }
 
     /**
@@ -136,7 +144,8 @@ final class SlotTransition {
         boolean held = other.getDesired().getState() == TaskState.TASK_STATE_READY;
         boolean isNewer = other.getMeta().getCreatedVersion() > primary.getMeta().getCreatedVersion()
                 || (TaskStates.isRunning(primary) && !TaskStates.isRunning(other) && !target.isUpToDate(primary));
-        boolean sameSpec = other.getRevision() == primary.getRevision() || (target.isUpToDate(primary) && target.isUpToDate(other));
+        boolean sameSpec = other.getRevision() == primary.getRevision()
+                || (target.isUpToDate(primary) && target.isUpToDate(other));
         boolean forEviction = sameSpec && Eviction.isDue(state, primary)
                 && (!rolloutInProgress || target.isUpToDate(primary) || TaskStates.isRunning(other));
         if (!(held || isNewer) || forEviction) {

@@ -2,12 +2,11 @@ package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.PlacementFailure;
-
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.CountedResource;
-import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.manager.state.store.NodeLoad;
+import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.SharedSlot;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DiscreteResource;
@@ -139,7 +138,8 @@ public final class NodeCapacity {
 
     /** Describes the problems that the task's networks have on this node. */
     public List<String> describeNetworkProblems(TaskRequirements requirements) {
-        List<String> permanent = permanentNetworkProblems(requirements).map(RequiredNetwork.Problem::description).distinct().toList();
+        List<String> permanent =
+                permanentNetworkProblems(requirements).map(RequiredNetwork.Problem::description).distinct().toList();
         return permanent.isEmpty()
                 ? requirements.networks()
                         .stream()
@@ -151,7 +151,8 @@ public final class NodeCapacity {
 
     /** True if the task fits. Covers the checks of {@link #findFailure} that {@link #isSuitable} omits. */
     public boolean hasCapacity(TaskRequirements requirements, ResourceDemand takenOver) {
-        return hasResources(requirements, takenOver) && hasPorts(requirements, takenOver) && hasCountedResources(requirements.demand(), takenOver, true)
+        return hasResources(requirements, takenOver) && hasPorts(requirements, takenOver)
+                && hasCountedResources(requirements.demand(), takenOver, true)
                 && hasAddresses(requirements);
     }
 
@@ -172,21 +173,27 @@ public final class NodeCapacity {
     public List<ResourceShortage> shortages(TaskRequirements requirements, ResourceDemand takenOver) {
         List<ResourceShortage> shortages = new ArrayList<>();
         if (!suffices(nanoCpus, requirements.demand().nanoCpus() - takenOver.nanoCpus())) {
-            shortages.add(new ResourceShortage(ResourceShortage.Resource.CPUS, requirements.demand().nanoCpus(), nanoCpus));
+            shortages.add(
+                    new ResourceShortage(ResourceShortage.Resource.CPUS, requirements.demand().nanoCpus(), nanoCpus));
         }
         if (!suffices(memoryBytes, requirements.demand().memoryBytes() - takenOver.memoryBytes())) {
-            shortages.add(new ResourceShortage(ResourceShortage.Resource.MEMORY, requirements.demand().memoryBytes(), memoryBytes));
+            shortages.add(new ResourceShortage(ResourceShortage.Resource.MEMORY, requirements.demand().memoryBytes(),
+                    memoryBytes));
         }
         requirements.demand().counted().forEach((resource, required) -> {
-            if (!resource.isReplicaLimit() && !suffices(available(resource), required - takenOver.counted().getOrDefault(resource, 0L))) {
-                shortages.add(new ResourceShortage(ResourceShortage.Resource.GENERIC, resource.name(), required, available(resource)));
+            if (!resource.isReplicaLimit()
+                    && !suffices(available(resource), required - takenOver.counted().getOrDefault(resource, 0L))) {
+                shortages.add(new ResourceShortage(ResourceShortage.Resource.GENERIC, resource.name(), required,
+                        available(resource)));
             }
         });
         return shortages;
     }
 
     private long available(CountedResource resource) {
-        long total = resource.isReplicaLimit() ? resource.perNode() : declared(resource.name()).mapToLong(NodeCapacity::amount).sum();
+        long total = resource.isReplicaLimit()
+                ? resource.perNode()
+                : declared(resource.name()).mapToLong(NodeCapacity::amount).sum();
         return total - load.counted(resource) + countAdjustments.getOrDefault(resource, 0L);
     }
 
@@ -204,7 +211,8 @@ public final class NodeCapacity {
         for (Map.Entry<CountedResource, Long> required : demand.counted().entrySet()) {
             CountedResource resource = required.getKey();
             if (resource.isReplicaLimit() == replicaLimits
-                    && !suffices(available(resource), required.getValue() - takenOver.counted().getOrDefault(resource, 0L))) {
+                    && !suffices(available(resource),
+                            required.getValue() - takenOver.counted().getOrDefault(resource, 0L))) {
                 return false;
             }
         }
@@ -239,7 +247,8 @@ public final class NodeCapacity {
     boolean fits(ResourceDemand demand) {
         return suffices(nanoCpus, demand.nanoCpus()) && suffices(memoryBytes, demand.memoryBytes())
                 && demand.ports().stream().noneMatch(port -> isHeld(port, ResourceDemand.NONE))
-                && hasCountedResources(demand, ResourceDemand.NONE, true) && hasCountedResources(demand, ResourceDemand.NONE, false);
+                && hasCountedResources(demand, ResourceDemand.NONE, true)
+                && hasCountedResources(demand, ResourceDemand.NONE, false);
     }
 
     /** Reserves capacity for a task, and returns the addresses allocated to it. */

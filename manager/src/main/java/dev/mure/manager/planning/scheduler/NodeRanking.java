@@ -131,8 +131,9 @@ final class NodeRanking {
         DataNodes nodes = data.of(task, node -> Optional.ofNullable(byNode.get(node))
                 .map(match -> serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[match.position])
                 .orElse(0));
-        TaskClass taskClass = new TaskClass(task.getServiceId(), task.getRevision(), ImportPhases.pinnedNodeId(state, task), nodes,
-                TaskRequirements.predecessorNodeOf(state, task), fence.placementClaims(task));
+        TaskClass taskClass =
+                new TaskClass(task.getServiceId(), task.getRevision(), ImportPhases.pinnedNodeId(state, task), nodes,
+                        TaskRequirements.predecessorNodeOf(state, task), fence.placementClaims(task));
         if (nodes.required().isPresent()) {
             dataBoundClasses.put(task.getId(), taskClass);
         }
@@ -148,10 +149,13 @@ final class NodeRanking {
         Map<String, Integer> failures = failuresByNode(task);
         Set<String> avoided = failingNodes.computeIfAbsent(taskClass.withoutLocation(),
                 key -> FailingNodes.of(state, taskClass.serviceId(), taskClass.revision(), nowMillis));
-        GroupCounts groupCounts = groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(serviceTasks,
-                Optional.ofNullable(byNode.get(predecessorNode)).filter(_ -> leaving > 0).map(match -> match.position).orElse(-1));
+        GroupCounts groupCounts =
+                groups.computeIfAbsent(taskClass.withoutLocation(), key -> groups(task)).count(serviceTasks,
+                        Optional.ofNullable(byNode.get(predecessorNode)).filter(_ -> leaving > 0)
+                                .map(match -> match.position).orElse(-1));
         Optional<Ranked> best = Optional.empty();
-        for (Candidate candidate : suitable.computeIfAbsent(taskClass, key -> findSuitable(task, taskClass, required))) {
+        for (Candidate candidate : suitable.computeIfAbsent(taskClass,
+                key -> findSuitable(task, taskClass, required))) {
             if (candidate.capacity.hasCapacity(required, takenOver(takenOver, candidate))) {
                 boolean isPredecessorNode = candidate.nodeId().equals(predecessorNode);
                 int discount = isPredecessorNode ? leaving : 0;
@@ -174,7 +178,8 @@ final class NodeRanking {
 
     private List<Candidate> findSuitable(Task task, TaskClass taskClass, TaskRequirements required) {
         return allowedNodes(taskClass).stream()
-                .filter(candidate -> dataFailure(task, taskClass, candidate).isEmpty() && candidate.capacity.isSuitable(required))
+                .filter(candidate -> dataFailure(task, taskClass, candidate).isEmpty()
+                        && candidate.capacity.isSuitable(required))
                 .toList();
     }
 
@@ -187,13 +192,15 @@ final class NodeRanking {
                 : fence.blockerOn(candidate.nodeId(), task).map(_ -> PlacementFailure.DATA_IN_USE);
     }
 
-    private NodeAssignment assign(Candidate candidate, Task task, TaskRequirements requirements, Map<String, ResourceDemand> takenOver) {
+    private NodeAssignment assign(Candidate candidate, Task task, TaskRequirements requirements,
+            Map<String, ResourceDemand> takenOver) {
         List<NetworkAddress> addresses = candidate.capacity.reserve(requirements, takenOver(takenOver, candidate));
         unschedulableReasons.recordPlacement(task, candidate.nodeId());
         candidate.liveTasks++;
         serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[candidate.position]++;
         reasons.clear();
-        return new NodeAssignment(candidate.nodeId(), addresses, candidate.capacity.assignGenericResources(task, requirements));
+        return new NodeAssignment(candidate.nodeId(), addresses,
+                candidate.capacity.assignGenericResources(task, requirements));
     }
 
     private String reason(Task task, TaskClass taskClass, Map<String, ResourceDemand> takenOver) {
@@ -215,7 +222,8 @@ final class NodeRanking {
             ResourceDemand inherited = takenOver(takenOver, candidate);
             candidate.capacity.findFailure(requirements, inherited)
                     .or(() -> dataFailure(task, taskClass, candidate))
-                    .ifPresent(match -> rejectedNodes.add(unschedulableReasons.describe(candidate.capacity, match, requirements, inherited)));
+                    .ifPresent(match -> rejectedNodes
+                            .add(unschedulableReasons.describe(candidate.capacity, match, requirements, inherited)));
         }
         return rejectedNodes;
     }
@@ -269,14 +277,17 @@ final class NodeRanking {
     }
 
     private static ResourceDemand takenOver(Map<String, ResourceDemand> takenOver, Candidate candidate) {
-        return takenOver.isEmpty() ? ResourceDemand.NONE : takenOver.getOrDefault(candidate.nodeId(), ResourceDemand.NONE);
+        return takenOver.isEmpty()
+                ? ResourceDemand.NONE
+                : takenOver.getOrDefault(candidate.nodeId(), ResourceDemand.NONE);
     }
 
     /**
      * An equivalence class of tasks that differ only in their slot. A node that rejects one of them rejects all, unless
      * a task takes over resources there.
      */
-    private record TaskClass(String serviceId, long revision, String onlyNodeId, DataNodes data, String predecessorNodeId,
+    private record TaskClass(String serviceId, long revision, String onlyNodeId, DataNodes data,
+            String predecessorNodeId,
             List<DataClaim> claims) {
 
         TaskClass withoutData() {
@@ -306,7 +317,8 @@ final class NodeRanking {
         }
     }
 
-    private record Ranked(Candidate candidate, boolean isAvoided, int failures, GroupCounts groupCounts, int serviceTasks, int liveTasks,
+    private record Ranked(Candidate candidate, boolean isAvoided, int failures, GroupCounts groupCounts,
+            int serviceTasks, int liveTasks,
             boolean isPredecessorNode) {
 
         /**
@@ -327,7 +339,9 @@ final class NodeRanking {
             if (serviceTasks != other.serviceTasks) {
                 return serviceTasks < other.serviceTasks;
             }
-            return liveTasks == other.liveTasks ? isPredecessorNode && !other.isPredecessorNode : liveTasks < other.liveTasks;
+            return liveTasks == other.liveTasks
+                    ? isPredecessorNode && !other.isPredecessorNode
+                    : liveTasks < other.liveTasks;
         }
     }
 }

@@ -13,7 +13,8 @@ import java.util.Optional;
  * @param reasons the details of the failure, for example {@code port 8080 is held by web.1}; may be empty
  * @param shortages the resources of which the node has too little
  */
-public record RejectedNode(Node node, PlacementFailure failure, Optional<PlacementFailure> permanentFailure, List<String> reasons,
+public record RejectedNode(Node node, PlacementFailure failure, Optional<PlacementFailure> permanentFailure,
+        List<String> reasons,
         List<ResourceShortage> shortages) {
 
     public RejectedNode {

@@ -96,7 +96,8 @@ public final class Scheduler implements Planner {
                 plan.yieldRound(TimerKey.node(assignment.get().nodeId()));
                 return new Placement(plan.build(), true);
             } else {
-                plan.assign(task, assignment.get().nodeId(), assignment.get().addresses(), assignment.get().resources());
+                plan.assign(task, assignment.get().nodeId(), assignment.get().addresses(),
+                        assignment.get().resources());
                 placed++;
             }
         }

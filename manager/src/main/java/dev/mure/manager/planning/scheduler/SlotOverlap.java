@@ -29,7 +29,8 @@ public final class SlotOverlap {
      * applies. AUTO may still become start-first, so no placement may rule that out until then.
      */
     static boolean mayOverlap(ClusterState state, String serviceId, int slot) {
-        return state.rollout(serviceId).map(rollout -> order(rollout, slot)).filter(SlotOverlap::mayStartFirst).isPresent();
+        return state.rollout(serviceId).map(rollout -> order(rollout, slot)).filter(SlotOverlap::mayStartFirst)
+                .isPresent();
     }
 
     /** True if the task starts only after the running tasks of its slot have terminated. */
@@ -67,7 +68,10 @@ public final class SlotOverlap {
         }
         Map<String, ResourceDemand> takenOver = new HashMap<>();
         others.forEach((node, tasksOnNode) -> {
-            takenOver.put(node, waitsForPredecessor(state, task) ? certainlyHeld(state, tasksOnNode) : reservedForLater(state, tasksOnNode));
+            takenOver.put(node,
+                    waitsForPredecessor(state, task)
+                            ? certainlyHeld(state, tasksOnNode)
+                            : reservedForLater(state, tasksOnNode));
         });
         return takenOver;
     }

@@ -36,7 +36,8 @@ final class TaskAddressAllocator {
         this.networkId = network.id();
         SubnetLayout layout = network.layout().orElseThrow();
         subnet = layout.nodeSubnet(node.getMeshNumber());
-        firstOffset = (int) layout.taskAddressIndexes(node.getMeshNumber(), network.attachable()).findFirst().orElseThrow();
+        firstOffset =
+                (int) layout.taskAddressIndexes(node.getMeshNumber(), network.attachable()).findFirst().orElseThrow();
         count = (int) layout.taskAddressIndexes(node.getMeshNumber(), network.attachable()).count();
     }
 
@@ -59,7 +60,8 @@ final class TaskAddressAllocator {
             if (!used.get(index)) {
                 used.set(index);
                 lastIndex = index;
-                return NetworkAddress.newBuilder().setNetworkId(networkId).setAddress(subnet.address(firstOffset + index))
+                return NetworkAddress.newBuilder().setNetworkId(networkId)
+                        .setAddress(subnet.address(firstOffset + index))
                         .build();
             }
         }

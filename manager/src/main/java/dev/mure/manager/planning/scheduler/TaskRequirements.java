@@ -36,8 +36,10 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
             String predecessorNodeId) {
         TaskSpec spec = revision.getTask();
         EndpointSpec endpoint = service.map(Service::getEndpoint).orElseGet(EndpointSpec::getDefaultInstance);
-        return new TaskRequirements(ResourceDemand.of(service.map(Service::getId).orElse(""), spec), Constraints.of(spec.getPlacement()),
-                Platforms.of(revision), AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint)), onlyNodeId,
+        return new TaskRequirements(ResourceDemand.of(service.map(Service::getId).orElse(""), spec),
+                Constraints.of(spec.getPlacement()),
+                Platforms.of(revision), AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint)),
+                onlyNodeId,
                 endpoint.getPortsCount() > 0, RequiredNetwork.of(state, spec), predecessorNodeId);
     }
 
@@ -50,7 +52,8 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
     public static TaskRequirements of(ClusterState state, Task task) {
         Revision revision =
                 state.revision(task.getServiceId(), task.getRevision()).orElseGet(Revision::getDefaultInstance);
-        return of(state, state.service(task.getServiceId()), revision, task.getOnlyNodeId(), predecessorNodeOf(state, task));
+        return of(state, state.service(task.getServiceId()), revision, task.getOnlyNodeId(),
+                predecessorNodeOf(state, task));
     }
 
     /** Returns the task's value for {@link #predecessorNodeId}. */

@@ -3,8 +3,8 @@ package dev.mure.manager.planning.scheduler;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.HostPort;
+import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.Platforms;
 import dev.mure.v1.Node;
@@ -42,18 +42,22 @@ final class UnschedulableReasons {
     }
 
     /** Describes why one node rejects a task. */
-    RejectedNode describe(NodeCapacity capacity, PlacementFailure failure, TaskRequirements requirements, ResourceDemand takenOver) {
+    RejectedNode describe(NodeCapacity capacity, PlacementFailure failure, TaskRequirements requirements,
+            ResourceDemand takenOver) {
         Node node = capacity.node();
-        List<ResourceShortage> shortages = failure == PlacementFailure.RESOURCES ? capacity.shortages(requirements, takenOver) : List.of();
+        List<ResourceShortage> shortages =
+                failure == PlacementFailure.RESOURCES ? capacity.shortages(requirements, takenOver) : List.of();
         List<String> reasons = switch (failure) {
             case NOT_AVAILABLE -> NodeUnavailability.of(node)
                     .map(unavailability -> unavailability.of(node.getName()))
                     .stream()
                     .toList();
             case RESOURCES -> shortages.stream().map(ResourceShortage::describeRequest).toList();
-            case CONSTRAINTS -> requirements.constraints().firstUnmetBy(node).map(text -> "not met: " + text).stream().toList();
+            case CONSTRAINTS ->
+                    requirements.constraints().firstUnmetBy(node).map(text -> "not met: " + text).stream().toList();
             case PLATFORM -> requirements.platforms().firstUnmetBy(node)
-                    .map(text -> text + ", the node is " + Platforms.formatNodePlatforms(List.of(node))).stream().toList();
+                    .map(text -> text + ", the node is " + Platforms.formatNodePlatforms(List.of(node))).stream()
+                    .toList();
             case UNSUPPORTED -> node.getDescription()
                     .getUnsupportedList()
                     .stream()
@@ -84,12 +88,16 @@ final class UnschedulableReasons {
             switch (rejected.failure()) {
                 case NOT_AVAILABLE -> nodeReasons.addAll(rejected.reasons());
                 case NETWORK, ADDRESS ->
-                        rejected.reasons().forEach(reason -> nodeReasons.add(rejected.node().getName() + ": " + reason));
+                        rejected.reasons()
+                                .forEach(reason -> nodeReasons.add(rejected.node().getName() + ": " + reason));
                 default -> sharedReasons.addAll(rejected.reasons());
             }
         }
-        String shown = Stream.concat(sharedReasons.stream(), nodeReasons.stream()).limit(MAX_REASONS).collect(Collectors.joining("; "));
-        return shown.isEmpty() ? "" : ": " + shown + (sharedReasons.size() + nodeReasons.size() > MAX_REASONS ? "; …" : "");
+        String shown = Stream.concat(sharedReasons.stream(), nodeReasons.stream()).limit(MAX_REASONS)
+                .collect(Collectors.joining("; "));
+        return shown.isEmpty()
+                ? ""
+                : ": " + shown + (sharedReasons.size() + nodeReasons.size() > MAX_REASONS ? "; …" : "");
     }
 
     private Optional<String> holder(HostPort port, String nodeId) {

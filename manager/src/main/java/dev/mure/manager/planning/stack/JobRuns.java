@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.CurrentSpec;
-import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.DeployedSettings;
@@ -25,7 +25,8 @@ public final class JobRuns {
 
     static boolean isFinished(ClusterState state, Service job, Slot slot) {
         CurrentSpec current = new CurrentSpec(state, job);
-        return slot.tasks().stream().anyMatch(task -> current.isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));
+        return slot.tasks().stream()
+                .anyMatch(task -> current.isInCurrentRun(task) && EffectiveTaskState.hasSucceeded(state, task));
     }
 
     /**
@@ -51,7 +52,9 @@ public final class JobRuns {
      */
     public static boolean isRunning(ClusterState state, Service job) {
         return job.hasJob() && state.tasksOfService(job.getId()).stream().anyMatch(task -> isStarted(state, task)
-                || (EffectiveTaskState.holdsSlot(state, task) && !EffectiveTaskState.isUnassigned(task) && task.getStatus().getError().isEmpty()
-                        && !EffectiveTaskState.isWaitingForRegistry(task) && (!task.hasRestart() || EffectiveTaskState.mayBeRunning(state, task))));
+                || (EffectiveTaskState.holdsSlot(state, task) && !EffectiveTaskState.isUnassigned(task)
+                        && task.getStatus().getError().isEmpty()
+                        && !EffectiveTaskState.isWaitingForRegistry(task)
+                        && (!task.hasRestart() || EffectiveTaskState.mayBeRunning(state, task))));
     }
 }

@@ -74,7 +74,8 @@ public final class ManualChanges {
                 .filter(path -> !Objects.equals(currentSettings.get(path), nextSettings.get(path)))
                 .filter(path -> !Objects.equals(currentSettings.get(path), recorded.get(crc(utf8(path)))))
                 // A secret that only one side has counts as a change of the list of secrets.
-                .filter(path -> !isContent(path) || (currentSettings.containsKey(path) && nextSettings.containsKey(path)))
+                .filter(path -> !isContent(path)
+                        || (currentSettings.containsKey(path) && nextSettings.containsKey(path)))
                 .toList();
     }
 

@@ -43,7 +43,8 @@ public final class OmittedServices {
         steps.stream().filter(step -> !step.hasNext() && !step.getGoes())
                 .flatMap(step -> state.serviceByName(step.getServiceName()).stream())
                 .filter(service -> !(service.hasJob() && JobRuns.isFinished(state, service)))
-                .forEach(service -> omitted.put(service.getName(), ResourceHandovers.currentSpec(state, service.getName())));
+                .forEach(service -> omitted.put(service.getName(),
+                        ResourceHandovers.currentSpec(state, service.getName())));
         List<Conflict> conflicts = new ArrayList<>();
         for (StackStep step : steps.stream().filter(StackStep::hasNext).toList()) {
             ServiceSpec current = ResourceHandovers.currentSpec(state, step.getServiceName());
@@ -78,7 +79,8 @@ public final class OmittedServices {
         void checkVolumes(List<Conflict> conflicts) {
             for (Mount mount : mounts(next)) {
                 String source = mount.getSource();
-                List<Mount> others = mounts(omitted).stream().filter(candidate -> candidate.getSource().equals(source)).toList();
+                List<Mount> others =
+                        mounts(omitted).stream().filter(candidate -> candidate.getSource().equals(source)).toList();
                 boolean otherWrites = others.stream().anyMatch(candidate -> !candidate.getReadOnly());
                 if (others.isEmpty() || (mount.getReadOnly() && !otherWrites)
                         || mounts(current).stream().anyMatch(candidate -> candidate.getSource().equals(source))) {

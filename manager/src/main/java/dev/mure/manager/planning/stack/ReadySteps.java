@@ -39,7 +39,9 @@ public final class ReadySteps {
             dependencies.put(step.getServiceName(), rollback
                     ? List.of()
                     : stepsNamed(step.getDependsOnList())
-                            .flatMap(other -> isUnfinished(other) ? Stream.of(other.getServiceName()) : dependencies(other))
+                            .flatMap(other -> isUnfinished(other)
+                                    ? Stream.of(other.getServiceName())
+                                    : dependencies(other))
                             .distinct()
                             .toList());
         }

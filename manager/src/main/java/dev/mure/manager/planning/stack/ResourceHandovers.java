@@ -49,7 +49,8 @@ public final class ResourceHandovers {
                 .forEach(port -> releasedPorts.put(port, step.getServiceName()));
         if (step.getGoes()) {
             writableVolumes(current).forEach(
-                    volume -> releasedVolumes.computeIfAbsent(volume, _ -> new ArrayList<>()).add(step.getServiceName()));
+                    volume -> releasedVolumes.computeIfAbsent(volume, _ -> new ArrayList<>())
+                            .add(step.getServiceName()));
         }
     }
 

@@ -20,7 +20,8 @@ public final class StackRollbackPlan {
         boolean acyclic =
                 StackOrder.of(withHandovers.stream().map(step -> step.toBuilder().clearDependsOn().build()).toList())
                         .cycle().isEmpty();
-        return (acyclic ? withHandovers : rollbackSteps).stream().map(step -> step.toBuilder().clearNext().build()).toList();
+        return (acyclic ? withHandovers : rollbackSteps).stream().map(step -> step.toBuilder().clearNext().build())
+                .toList();
     }
 
     private static StackStep of(ClusterState state, StackStep forward) {

@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskProblem;
@@ -129,9 +129,11 @@ public final class StepEvaluator {
 
     /** Returns the status that the service's rollout implies; empty if that rollout ended before the step started. */
     private Optional<StepStatus> statusFromRollout(StackStep step, Service service, Rollout rollout) {
-        boolean rolledBack = !rollback && RolloutStates.isRollback(rollout) && service.getRevision() != step.getRevision();
-        boolean pausedByFailure = RolloutStates.isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
-                || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
+        boolean rolledBack =
+                !rollback && RolloutStates.isRollback(rollout) && service.getRevision() != step.getRevision();
+        boolean pausedByFailure =
+                RolloutStates.isPaused(rollout) && (rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_FAILURE
+                        || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_NO_PROGRESS);
         if (rolledBack || pausedByFailure) {
             return Optional.of(rollout.hasFailure()
                     ? failed(Kind.FAILED, service, rollout.getFailure())
@@ -160,7 +162,9 @@ public final class StepEvaluator {
                 : slots.size() == service.getReplicated().getReplicas();
         boolean monitoring = !service.hasJob() && !slots.isEmpty()
                 && state.currentRevision(service).filter(Revision::getStable).isEmpty();
-        return allSlotsCreated && !monitoring ? StepStatus.HEALTHY : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being watched" : "");
+        return allSlotsCreated && !monitoring
+                ? StepStatus.HEALTHY
+                : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being watched" : "");
     }
 
     private boolean isDone(Service service, CurrentSpec current, Slot slot) {
@@ -174,7 +178,8 @@ public final class StepEvaluator {
         return EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task);
     }
 
-    private StepStatus statusOfUnfinished(StackStep step, Service service, List<Slot> slots, List<Slot> unfinishedSlots) {
+    private StepStatus statusOfUnfinished(StackStep step, Service service, List<Slot> slots,
+            List<Slot> unfinishedSlots) {
         Optional<StepStatus> failure =
                 unfinishedSlots.stream().flatMap(slot -> failure(service, slot).stream())
                         .max(Comparator.comparing(StepStatus::kind));
@@ -188,8 +193,10 @@ public final class StepEvaluator {
         if (nowMillis < deadline || status.kind() == Kind.FAILED) {
             return status;
         }
-        return new StepStatus(Kind.FAILED, service.getName() + " does not run after " + TimeText.remaining(nowMillis - since)
-                + (status.message().isEmpty() ? "" : ": " + status.message()), status.failure());
+        return new StepStatus(Kind.FAILED,
+                service.getName() + " does not run after " + TimeText.remaining(nowMillis - since)
+                        + (status.message().isEmpty() ? "" : ": " + status.message()),
+                status.failure());
     }
 
     /**
@@ -233,7 +240,9 @@ public final class StepEvaluator {
             return Kind.FAILED;
         }
         return failed.getStatus().getClockMillis() >= lastDoneMillis
-                && slot.desiredTasks().getLast().getRestart().getInARow() >= CRASH_LOOP_RESTARTS ? Kind.CRASHING : Kind.IN_PROGRESS;
+                && slot.desiredTasks().getLast().getRestart().getInARow() >= CRASH_LOOP_RESTARTS
+                        ? Kind.CRASHING
+                        : Kind.IN_PROGRESS;
     }
 
     private static StepStatus failed(Kind kind, Service service, RolloutFailure failure) {

@@ -100,7 +100,8 @@ public final class DataLocator {
             VolumeLocations locations = volumes.computeIfAbsent(volume, this::locate);
             // A pinned task has its data on its own node or nowhere.
             boolean anywhere = needs.mayStartElsewhere || !task.getOnlyNodeId().isEmpty();
-            allowed = allowed.intersect(new DataNodes(anywhere ? Optional.empty() : nodesWithData(volume, task, liveTasks), locations.deleting));
+            allowed = allowed.intersect(new DataNodes(
+                    anywhere ? Optional.empty() : nodesWithData(volume, task, liveTasks), locations.deleting));
         }
         return allowed;
     }
@@ -127,7 +128,8 @@ public final class DataLocator {
         if (recordedNode != null) {
             return Optional.of(new TreeSet<>(Set.of(recordedNode)));
         }
-        Optional<String> activeNode = nodeOfActiveTask(volume, task).filter(node -> locations.binds(node, slotOf(task)));
+        Optional<String> activeNode =
+                nodeOfActiveTask(volume, task).filter(node -> locations.binds(node, slotOf(task)));
         if (activeNode.isPresent()) {
             return Optional.of(new TreeSet<>(Set.of(activeNode.get())));
         }
@@ -148,7 +150,8 @@ public final class DataLocator {
     private Optional<String> nodeOfActiveTask(String volume, Task task) {
         return state.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
-                .filter(other -> TaskStates.occupiesNode(other) && !EffectiveTaskState.isLost(state, other) && mayHaveStarted(other)
+                .filter(other -> TaskStates.occupiesNode(other) && !EffectiveTaskState.isLost(state, other)
+                        && mayHaveStarted(other)
                         && volumesOf(other).contains(volume))
                 .map(Task::getNodeId)
                 .reduce((older, newer) -> newer);

@@ -35,7 +35,8 @@ public final class DataWaitReason {
     public String describe(Task task, String schedulerReason) {
         Map<String, SortedSet<String>> nodesByVolume = dataLocator.bindingVolumes(task);
         String volumes = String.join(", ", nodesByVolume.keySet());
-        String release = "; 'mure volume release " + (nodesByVolume.size() == 1 ? volumes : "VOLUME") + "' lets it start ";
+        String release =
+                "; 'mure volume release " + (nodesByVolume.size() == 1 ? volumes : "VOLUME") + "' lets it start ";
         String advice = release + "empty elsewhere";
         SortedSet<String> nodes = new TreeSet<>(nodesByVolume.values().iterator().next());
         for (Set<String> holders : nodesByVolume.values()) {

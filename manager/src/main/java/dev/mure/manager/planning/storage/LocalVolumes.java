@@ -22,7 +22,8 @@ public final class LocalVolumes {
 
     private static final String LOCAL_DRIVER = "local";
     /** File system types that are served over the network or that persist nothing. */
-    private static final Set<String> NON_LOCAL_FILE_SYSTEMS = Set.of("nfs", "nfs3", "nfs4", "cifs", "smb", "smb2", "smb3", "smbfs",
+    private static final Set<String> NON_LOCAL_FILE_SYSTEMS = Set.of("nfs", "nfs3", "nfs4", "cifs", "smb", "smb2",
+            "smb3", "smbfs",
             "9p",
             "ceph", "glusterfs", "lustre", "beegfs", "gpfs", "ocfs2", "gfs2", "fuse.sshfs", "sshfs", "tmpfs", "ramfs");
 
@@ -39,7 +40,8 @@ public final class LocalVolumes {
                 ? List.of()
                 : namedMounts(spec).filter(LocalVolumes::isLocal)
                         .map(Mount::getSource)
-                        .filter(name -> !(TaskTemplate.isTemplated(name) && PER_NODE_OR_TASK_TEMPLATE.matcher(name).find()))
+                        .filter(name -> !(TaskTemplate.isTemplated(name)
+                                && PER_NODE_OR_TASK_TEMPLATE.matcher(name).find()))
                         .distinct()
                         .sorted()
                         .toList();
@@ -105,6 +107,7 @@ public final class LocalVolumes {
     }
 
     private static boolean isNonLocalType(Label option) {
-        return option.getKey().equals("type") && NON_LOCAL_FILE_SYSTEMS.contains(option.getValue().toLowerCase(Locale.ROOT));
+        return option.getKey().equals("type")
+                && NON_LOCAL_FILE_SYSTEMS.contains(option.getValue().toLowerCase(Locale.ROOT));
     }
 }

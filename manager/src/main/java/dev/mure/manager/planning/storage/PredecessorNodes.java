@@ -105,9 +105,11 @@ public final class PredecessorNodes {
     /**
      * Recreates a volume's record, which was deleted with the node, from the spec of a service that mounts the volume.
      */
-    private static Optional<NamedObject> recreateRecord(ClusterState state, String newNodeId, String name, Set<SlotKey> users) {
+    private static Optional<NamedObject> recreateRecord(ClusterState state, String newNodeId, String name,
+            Set<SlotKey> users) {
         return users.stream()
-                .flatMap(user -> state.service(user.getServiceId()).map(service -> task(service, user, newNodeId)).stream())
+                .flatMap(user -> state.service(user.getServiceId()).map(service -> task(service, user, newNodeId))
+                        .stream())
                 .filter(task -> LocalVolumes.of(state, task).contains(name))
                 .findFirst()
                 .map(task -> VolumeRecords.create(name, ExpandedSpec.of(state, task)));

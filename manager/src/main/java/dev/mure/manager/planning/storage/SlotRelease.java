@@ -34,8 +34,9 @@ public final class SlotRelease {
         DataLocator dataLocator = new DataLocator(state);
         for (Task task : state.unassignedTasks()) {
             if (waitsForDataNode(dataLocator, task)) {
-                Set<String> nodes = Optional.<Set<String>>ofNullable(dataLocator.bindingVolumes(task).get(volume.getName()))
-                        .orElseGet(Set::of);
+                Set<String> nodes =
+                        Optional.<Set<String>>ofNullable(dataLocator.bindingVolumes(task).get(volume.getName()))
+                                .orElseGet(Set::of);
                 holders.replaceAll(holder -> nodes.contains(holder.getNodeId())
                         && VolumeRecords.users(holder).findAny().isPresent()
                                 ? VolumeRecords.withReleased(holder, DataLocator.slotOf(task))
@@ -47,7 +48,8 @@ public final class SlotRelease {
 
     /** True if the scheduler has tried the task, and no node that has its data accepts it. */
     private static boolean waitsForDataNode(DataLocator dataLocator, Task task) {
-        return TaskStates.isDesired(task) && !task.getStatus().getError().isEmpty() && dataLocator.of(task).required().isPresent();
+        return TaskStates.isDesired(task) && !task.getStatus().getError().isEmpty()
+                && dataLocator.of(task).required().isPresent();
     }
 
     private static boolean isRunningOn(ClusterState state, SlotKey slot, VolumeHolder holder) {

@@ -53,7 +53,8 @@ public final class VolumeDeletions {
             for (VolumeDeletion deletion : report.getDeletedVolumesList()) {
                 Optional.ofNullable(updated.get(deletion.getName()))
                         .or(() -> state.objectNamed(NamedObject.KindCase.VOLUME, deletion.getName()))
-                        .ifPresent(volume -> updated.put(volume.getName(), recordResults(volume, report.getNodeId(), deletion)));
+                        .ifPresent(volume -> updated.put(volume.getName(),
+                                recordResults(volume, report.getNodeId(), deletion)));
             }
         }
         return updated.values()

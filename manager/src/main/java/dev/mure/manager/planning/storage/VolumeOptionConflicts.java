@@ -32,7 +32,8 @@ public final class VolumeOptionConflicts {
      * @param before the spec that is being replaced; mounts that it already had are not checked again
      */
     public static Optional<String> conflict(ClusterState state, TaskSpec before, TaskSpec after) {
-        Set<Mount> unchanged = LocalVolumes.namedMounts(before).map(VolumeOptionConflicts::volumeOf).collect(Collectors.toSet());
+        Set<Mount> unchanged =
+                LocalVolumes.namedMounts(before).map(VolumeOptionConflicts::volumeOf).collect(Collectors.toSet());
         return LocalVolumes.namedMounts(after)
                 .filter(mount -> !unchanged.contains(volumeOf(mount)) && isLiteral(mount))
                 .flatMap(mount -> conflict(state, mount).stream())

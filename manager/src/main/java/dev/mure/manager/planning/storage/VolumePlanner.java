@@ -2,12 +2,12 @@ package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -81,10 +81,12 @@ public final class VolumePlanner implements Planner {
         SlotKey slot = DataLocator.slotOf(task);
         for (String name : LocalVolumes.of(state, task)) {
             if (task.getStatus().getState() == TaskState.TASK_STATE_STARTING) {
-                updated.put(name, VolumeRecords.withStarting(recordOf(state, name, task, updated), task.getNodeId(), slot));
+                updated.put(name,
+                        VolumeRecords.withStarting(recordOf(state, name, task, updated), task.getNodeId(), slot));
             } else if (task.getStatus().getState() == TaskState.TASK_STATE_FAILED && !mayOthersHaveWritten(state, task)
                     && state.objectNamed(NamedObject.KindCase.VOLUME, name).isPresent()) {
-                updated.put(name, VolumeRecords.withFailedStart(recordOf(state, name, task, updated), task.getNodeId(), slot));
+                updated.put(name,
+                        VolumeRecords.withFailedStart(recordOf(state, name, task, updated), task.getNodeId(), slot));
             }
         }
     }
@@ -102,7 +104,8 @@ public final class VolumePlanner implements Planner {
                         || other.getStatus().getState() == TaskState.TASK_STATE_SHUTDOWN);
     }
 
-    private static NamedObject recordOf(ClusterState state, String volume, Task user, Map<String, NamedObject> updated) {
+    private static NamedObject recordOf(ClusterState state, String volume, Task user,
+            Map<String, NamedObject> updated) {
         return Optional.ofNullable(updated.get(volume))
                 .or(() -> state.objectNamed(NamedObject.KindCase.VOLUME, volume))
                 .orElseGet(() -> VolumeRecords.create(volume, ExpandedSpec.of(state, user)));

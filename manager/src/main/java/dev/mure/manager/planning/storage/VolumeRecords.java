@@ -28,7 +28,8 @@ public final class VolumeRecords {
      */
     static NamedObject create(String name, TaskSpec spec) {
         Mount mount =
-                LocalVolumes.namedMounts(spec).filter(other -> other.getSource().equals(name)).findFirst().orElseThrow();
+                LocalVolumes.namedMounts(spec).filter(other -> other.getSource().equals(name)).findFirst()
+                        .orElseThrow();
         return NamedObject.newBuilder()
                 .setId("volume/" + name)
                 .setName(name)
@@ -63,7 +64,8 @@ public final class VolumeRecords {
             }
         }
         List<SlotKey> slots = plus(nodeHolder.getSlotsList(), slot);
-        List<SlotKey> starting = nodeHolder.getStartingSlotsList().stream().filter(other -> !other.equals(slot)).toList();
+        List<SlotKey> starting =
+                nodeHolder.getStartingSlotsList().stream().filter(other -> !other.equals(slot)).toList();
         holders.add(withoutRelease(nodeHolder.clearSlots()
                 .addAllSlots(slots)
                 .clearStartingSlots()
@@ -84,7 +86,8 @@ public final class VolumeRecords {
 
     /** Clears the release of a slot that has settled, which ties the slot to its data again. */
     static NamedObject clearRelease(NamedObject volume, SlotKey slot) {
-        return with(volume, volume.getVolume().getHoldersList().stream().map(holder -> withoutRelease(holder, slot)).toList());
+        return with(volume,
+                volume.getVolume().getHoldersList().stream().map(holder -> withoutRelease(holder, slot)).toList());
     }
 
     private static VolumeHolder withoutRelease(VolumeHolder holder, SlotKey slot) {

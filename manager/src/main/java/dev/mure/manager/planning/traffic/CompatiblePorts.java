@@ -16,7 +16,9 @@ public final class CompatiblePorts {
     private CompatiblePorts() {}
 
     public static List<IngressPort> of(NodeDescription agent, List<IngressPort> ports) {
-        return supportsAll(agent, ports) ? ports : ports.stream().filter(port -> AgentCompatibility.supportsPort(agent, port)).toList();
+        return supportsAll(agent, ports)
+                ? ports
+                : ports.stream().filter(port -> AgentCompatibility.supportsPort(agent, port)).toList();
     }
 
     /** Filters the ports of all routes for the agent. */

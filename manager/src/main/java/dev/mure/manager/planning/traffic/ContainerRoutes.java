@@ -65,7 +65,8 @@ final class ContainerRoutes {
                 .map(NamedObject::getNetwork)
                 .filter(Network::getAttachable)
                 .flatMap(NetworkLayouts::subnetLayout)
-                .filter(layout -> node <= layout.maxNodes() && address.filter(layout.nodeSubnet(node)::contains).isPresent())
+                .filter(layout -> node <= layout.maxNodes()
+                        && address.filter(layout.nodeSubnet(node)::contains).isPresent())
                 .isPresent();
     }
 }

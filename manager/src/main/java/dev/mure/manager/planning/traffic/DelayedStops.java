@@ -33,7 +33,8 @@ public final class DelayedStops {
      * released.
      */
     public OptionalLong endMillis(Task task) {
-        if (!HeldStops.isHeld(state, task) || EffectiveTaskState.isLost(state, task) || EffectiveTaskState.isOnLeavingNode(state, task)) {
+        if (!HeldStops.isHeld(state, task) || EffectiveTaskState.isLost(state, task)
+                || EffectiveTaskState.isOnLeavingNode(state, task)) {
             return OptionalLong.empty();
         }
         long delay = delayByService.computeIfAbsent(task.getServiceId(),
@@ -44,7 +45,9 @@ public final class DelayedStops {
     private long delayMillis(Service service) {
         long delay = service.getRemoved() ? 0 : ShutdownDelay.millis(service);
         return delay > 0 && state.tasksOfService(service.getId()).stream()
-                .anyMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isRunning(task)) ? delay : 0;
+                .anyMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isRunning(task))
+                        ? delay
+                        : 0;
     }
 
     /**

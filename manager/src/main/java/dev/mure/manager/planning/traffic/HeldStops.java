@@ -110,7 +110,9 @@ public final class HeldStops {
         boolean isRouted = endpoint.getPortsCount() > 0 || service.getVirtualIpsCount() > 0
                 || endpoint.getMode() == EndpointSpec.Mode.DNSRR;
         return ShutdownDelay.millis(service)
-                + (isRouted ? MAX_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + Durations.toMillis(endpoint.getDrainPeriod()) : 0);
+                + (isRouted
+                        ? MAX_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + Durations.toMillis(endpoint.getDrainPeriod())
+                        : 0);
     }
 
     static SettledRoutes settledRoutes(ClusterState state) {

@@ -75,7 +75,8 @@ public final class RouteConvergence {
         SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(index);
         if (nowMillis - oldestHeldSince >= SLOW_ACK_MILLIS) {
             long awaitedIndex = oldestHeldVersion;
-            nodes.stream().filter(node -> ackedIndex.applyAsLong(node) < awaitedIndex).map(Node::getId).limit(MAX_AWAITED_NODES)
+            nodes.stream().filter(node -> ackedIndex.applyAsLong(node) < awaitedIndex).map(Node::getId)
+                    .limit(MAX_AWAITED_NODES)
                     .forEach(settled::addAwaitedNodeIds);
         }
         return settled.build();

@@ -107,7 +107,8 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
         if (!mesh.equals(previous.mesh)) {
             first.setMesh(mesh);
         }
-        return toMessages(index, first, changedSince(previous, route -> supportsTargetChanges ? previous.deltaEncode(route) : route));
+        return toMessages(index, first,
+                changedSince(previous, route -> supportsTargetChanges ? previous.deltaEncode(route) : route));
     }
 
     private List<Route> changedSince(RouteSnapshot previous, UnaryOperator<Route> encoder) {

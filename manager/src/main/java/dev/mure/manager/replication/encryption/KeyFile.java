@@ -151,7 +151,8 @@ public final class KeyFile {
                 salt=%s
                 nonce=%s
                 keys=%s
-                """.formatted(ring.clusterId(), locked, lock.sinceIndex(), base64(salt), base64(nonce), base64(sealed)));
+                """.formatted(ring.clusterId(), locked, lock.sinceIndex(), base64(salt), base64(nonce),
+                base64(sealed)));
         if (locked && Files.deleteIfExists(kekFile)) {
             DurableFile.syncDirectory(DurableFile.directoryOf(file));
         }
@@ -189,7 +190,8 @@ public final class KeyFile {
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(Files.readString(file)));
-            return new Content(requiredProperty(properties, "cluster"), Boolean.parseBoolean(requiredProperty(properties, "locked")),
+            return new Content(requiredProperty(properties, "cluster"),
+                    Boolean.parseBoolean(requiredProperty(properties, "locked")),
                     Long.parseLong(requiredProperty(properties, "since")),
                     base64Property(properties, "salt"),
                     base64Property(properties, "nonce"),

@@ -96,7 +96,8 @@ public final class LogCipher {
                 openingKey = current;
             }
             return UnsafeByteOperations.unsafeWrap(current.key.open(envelope.getNonce().toByteArray(),
-                    associatedData(ring, key.id(), envelope.getFormat()), envelope.getPayload().toByteArray(), description));
+                    associatedData(ring, key.id(), envelope.getFormat()), envelope.getPayload().toByteArray(),
+                    description));
         }
     }
 

@@ -55,7 +55,8 @@ public final class SnapshotCipher {
                         .setSalt(salt)
                         .setNonce(nonce)
                         .setWrapped(ByteString.copyFrom(wrappingKey(parent, salt)
-                                .seal(nonce.toByteArray(), wrappingAssociatedData(ring, key.id(), parent.id()), key.encoded())))
+                                .seal(nonce.toByteArray(), wrappingAssociatedData(ring, key.id(), parent.id()),
+                                        key.encoded())))
                         .build());
             }
         }
@@ -89,7 +90,8 @@ public final class SnapshotCipher {
      * @param header must have a key id
      * @param headerBytes the header as stored in the file
      */
-    public static SnapshotCipher of(SnapshotHeader header, byte[] headerBytes, KeyRing ring) throws KeyMissingException {
+    public static SnapshotCipher of(SnapshotHeader header, byte[] headerBytes, KeyRing ring)
+            throws KeyMissingException {
         DataKey key = ring.find(header.getKeyId(), "the snapshot");
         byte[] prefix = (ring.clusterId() + ' ' + key.id() + ' ').getBytes(StandardCharsets.UTF_8);
         return new SnapshotCipher(MessageKey.derive(key.secret(), header.getSalt().toByteArray(), PURPOSE),

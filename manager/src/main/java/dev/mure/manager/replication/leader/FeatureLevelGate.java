@@ -69,7 +69,8 @@ public final class FeatureLevelGate implements Decisions {
 
     private Optional<RejectedException> checkManagerSupport(NewFields fields) {
         return ManagerLevel.blockingReason(fields.level(), levelQuery.queryAll())
-                .map(reason -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fields.summary() + ": " + reason));
+                .map(reason -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        fields.summary() + ": " + reason));
     }
 
     /**
@@ -89,7 +90,8 @@ public final class FeatureLevelGate implements Decisions {
             if (fields.level() > pending.featureLevel()) {
                 mutations.add(Mutation.newBuilder().setRaiseFeatureLevel(fields.level()).build());
             }
-            return new DecisionResult<>(mutations, result.request(), new Attempt.Committed<>(result.response()), result.author());
+            return new DecisionResult<>(mutations, result.request(), new Attempt.Committed<>(result.response()),
+                    result.author());
         };
     }
 }

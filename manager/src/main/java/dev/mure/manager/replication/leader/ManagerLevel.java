@@ -49,7 +49,8 @@ public record ManagerLevel(String manager, OptionalInt level) {
             reasons.add("needs a newer version on " + String.join(", ", older));
         }
         if (!unreachable.isEmpty()) {
-            reasons.add(String.join(", ", unreachable) + (unreachable.size() == 1 ? " does not answer" : " do not answer"));
+            reasons.add(
+                    String.join(", ", unreachable) + (unreachable.size() == 1 ? " does not answer" : " do not answer"));
         }
         return reasons.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", reasons));
     }

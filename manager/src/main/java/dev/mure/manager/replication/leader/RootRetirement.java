@@ -48,7 +48,8 @@ public final class RootRetirement extends LeaderTask {
         }
         Set<String> reachable = Set.copyOf(reachablePeers.get());
         try {
-            if (decisions.commit((pending, now) -> toResult(RootRotationRule.tryComplete(pending, now, reachable)), period())) {
+            if (decisions.commit((pending, now) -> toResult(RootRotationRule.tryComplete(pending, now, reachable)),
+                    period())) {
                 log.info("The cluster's new root has taken the place of the old one, which is trusted no more");
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
@@ -57,6 +58,7 @@ public final class RootRetirement extends LeaderTask {
     }
 
     private static DecisionResult<Boolean> toResult(Optional<Mutation> completion) {
-        return new DecisionResult<>(completion.map(List::of).orElse(List.of()), Optional.empty(), completion.isPresent());
+        return new DecisionResult<>(completion.map(List::of).orElse(List.of()), Optional.empty(),
+                completion.isPresent());
     }
 }

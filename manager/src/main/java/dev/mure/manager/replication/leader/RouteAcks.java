@@ -22,9 +22,11 @@ public final class RouteAcks {
             if (observations.hasRoutesTaken()) {
                 Ack reported = new Ack(observations.getSessionId(), observations.getRoutesTaken());
                 byNode.merge(observations.getNodeId(), reported,
-                        (existing, incoming) -> existing.sessionId.equals(incoming.sessionId) && existing.index > incoming.index
-                                ? existing
-                                : incoming);
+                        (existing,
+                                incoming) -> existing.sessionId.equals(incoming.sessionId)
+                                        && existing.index > incoming.index
+                                                ? existing
+                                                : incoming);
             }
         }
     }

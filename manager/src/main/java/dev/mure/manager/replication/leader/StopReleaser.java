@@ -59,7 +59,8 @@ public final class StopReleaser extends LeaderTask {
         acks.pruneRemovedNodes(current);
         try {
             boolean _ = decisions.commit((pending, clock) -> new DecisionResult<>(
-                    List.of(RouteConvergence.mutation(pending, settled.get(), clock)), Optional.empty(), true), COMMIT_TIMEOUT);
+                    List.of(RouteConvergence.mutation(pending, settled.get(), clock)), Optional.empty(), true),
+                    COMMIT_TIMEOUT);
             if (settled.get().getAwaitedNodeIdsCount() > 0) {
                 log.info("Tasks that are to stop wait for nodes that still pass connections on to them: {}",
                         String.join(", ", settled.get().getAwaitedNodeIdsList()));

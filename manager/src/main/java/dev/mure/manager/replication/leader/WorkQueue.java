@@ -88,7 +88,8 @@ final class WorkQueue {
                 takeFirst(objects, maxTasks, _ -> 1));
     }
 
-    private static SortedSet<String> takeFirst(NavigableSet<String> queue, int maxTasks, ToIntFunction<String> taskCount) {
+    private static SortedSet<String> takeFirst(NavigableSet<String> queue, int maxTasks,
+            ToIntFunction<String> taskCount) {
         TreeSet<String> batch = new TreeSet<>();
         long total = 0;
         while (!queue.isEmpty()) {

@@ -1,12 +1,12 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
-import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.manager.replication.raft.voters.Voter;
-import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.node.Deadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -129,7 +129,8 @@ public final class ForcedRecovery {
             // The newest configuration wins, so this one must come after every entry in the log.
             TermIndex afterLastEntry = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
             DurableFiles.write(configuration,
-                    singleMemberConfiguration(afterLastEntry, survivor.identity().peerId(), newSettings.advertisedAddress()).toByteArray());
+                    singleMemberConfiguration(afterLastEntry, survivor.identity().peerId(),
+                            newSettings.advertisedAddress()).toByteArray());
         } catch (IOException e) {
             throw new RaftStartException("can't write to " + settings.dataDir() + ": " + e.getMessage(), e);
         }

@@ -169,7 +169,8 @@ final class LeaderTerms implements AutoCloseable {
         try {
             open.get().close("leadership is handed over");
             List<String> successors =
-                    TransferCandidates.rank(server.voters(), server.peerResponses(), server.commitIndexes(), maxSilence);
+                    TransferCandidates.rank(server.voters(), server.peerResponses(), server.commitIndexes(),
+                            maxSilence);
             for (String successor : successors) {
                 // Half of the remaining time, to leave time for the next candidate.
                 Duration attemptTimeout = deadline.remaining().dividedBy(2);

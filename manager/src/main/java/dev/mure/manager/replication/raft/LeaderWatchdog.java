@@ -28,7 +28,8 @@ final class LeaderWatchdog implements AutoCloseable {
      *     quorum
      * @param pollInterval the time between checks
      */
-    LeaderWatchdog(LocalRaftServer server, LeaderTerms leadership, Duration timeout, Duration pollInterval, LongSupplier nanoTime) {
+    LeaderWatchdog(LocalRaftServer server, LeaderTerms leadership, Duration timeout, Duration pollInterval,
+            LongSupplier nanoTime) {
         this.server = server;
         this.leadership = leadership;
         this.timeout = timeout;

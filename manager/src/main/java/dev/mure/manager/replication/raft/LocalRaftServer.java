@@ -1,9 +1,9 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.workarounds.PeerNameResolver;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;
+import dev.mure.manager.replication.raft.workarounds.PeerNameResolver;
 import dev.mure.node.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,8 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.workarounds.PeerRpc;
-import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import dev.mure.manager.replication.raft.voters.Voter;
-
+import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
+import dev.mure.manager.replication.raft.workarounds.PeerRpc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -107,7 +106,8 @@ final class PeerConnections implements AutoCloseable {
     private boolean shouldReconnect(String peer, long startNanos, Exception failure) {
         return PeerRpc.isConnectionFailure(failure)
                 ? server.role() != MemberRole.LEADER
-                : System.nanoTime() - lastResponseNanos.computeIfAbsent(peer, _ -> startNanos) >= RESPONSE_TIMEOUT.toNanos();
+                : System.nanoTime() - lastResponseNanos.computeIfAbsent(peer, _ -> startNanos) >= RESPONSE_TIMEOUT
+                        .toNanos();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.disk.LogDamagedException;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
@@ -8,7 +9,6 @@ import dev.mure.manager.replication.raft.disk.SnapshotDamagedException;
 import dev.mure.manager.replication.raft.disk.VoteFile;
 import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
-import dev.mure.manager.replication.encryption.DataKeys;
 import java.io.IOException;
 import java.net.BindException;
 import java.time.Duration;

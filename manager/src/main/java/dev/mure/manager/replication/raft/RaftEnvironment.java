@@ -1,9 +1,8 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.workarounds.PeerTls;
-import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
-
 import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
+import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

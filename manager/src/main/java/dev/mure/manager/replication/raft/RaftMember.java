@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.manager.replication.encryption.LogCipher;
 import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
@@ -10,11 +11,10 @@ import dev.mure.manager.replication.raft.disk.RatisProperties;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-import dev.mure.manager.replication.raft.workarounds.RecipientCheck;
-import dev.mure.manager.replication.raft.workarounds.PeerRpc;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
-import dev.mure.manager.replication.encryption.LogCipher;
+import dev.mure.manager.replication.raft.workarounds.PeerRpc;
+import dev.mure.manager.replication.raft.workarounds.RecipientCheck;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.node.Deadline;
 import java.io.IOException;
@@ -88,8 +88,9 @@ public final class RaftMember implements AutoCloseable {
         feed = new StateFeed(environment.nanoTime());
         codec = new EntryCodec(new LogCipher(environment.keys()));
         snapshotDirectory = new SnapshotDirectory(settings.snapshots().retained(), environment.keys());
-        snapshotWriter = new SnapshotWriter(settings.snapshots(), snapshotDirectory, this::adoptSnapshot, this::commitIndex,
-                environment.nanoTime());
+        snapshotWriter =
+                new SnapshotWriter(settings.snapshots(), snapshotDirectory, this::adoptSnapshot, this::commitIndex,
+                        environment.nanoTime());
         RaftProperties properties = RatisProperties.of(settings);
         environment.tuning().accept(properties);
         Parameters parameters = new Parameters();
@@ -100,12 +101,14 @@ public final class RaftMember implements AutoCloseable {
         appliedIndex = AppliedIndexFile.open(settings, identity);
         server = LocalRaftServer.build(RaftPeerId.valueOf(identity.peerId()),
                 RaftGroup.valueOf(RaftGroupId.valueOf(identity.groupId()), initialMembers),
-                new ReplicatedState(Applier::apply, codec, environment.keys(), feed, snapshotDirectory, snapshotWriter, fatalSignal,
+                new ReplicatedState(Applier::apply, codec, environment.keys(), feed, snapshotDirectory, snapshotWriter,
+                        fatalSignal,
                         appliedIndex.recorded(), new Observer()),
                 properties, parameters);
         Duration pollInterval = settings.electionTimeoutMin().dividedBy(2);
         leadership = new LeaderTerms(server, this::openTerm, pollInterval);
-        watchdog = new LeaderWatchdog(server, leadership, settings.electionTimeoutMax(), pollInterval, environment.nanoTime());
+        watchdog = new LeaderWatchdog(server, leadership, settings.electionTimeoutMax(), pollInterval,
+                environment.nanoTime());
         supervisor = new RaftSupervisor(server, feed, appliedIndex, fatalSignal,
                 settings.electionTimeoutMax().multipliedBy(LEADERLESS_ELECTION_TIMEOUTS));
         connections = new PeerConnections(server, () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));

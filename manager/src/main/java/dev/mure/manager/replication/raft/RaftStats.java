@@ -33,7 +33,8 @@ public final class RaftStats {
 
         private static Durations of(Timer timer) {
             Snapshot recent = timer.getSnapshot();
-            return new Durations(timer.getCount(), recent.getMedian() / NANOS_PER_SECOND, recent.get99thPercentile() / NANOS_PER_SECOND,
+            return new Durations(timer.getCount(), recent.getMedian() / NANOS_PER_SECOND,
+                    recent.get99thPercentile() / NANOS_PER_SECOND,
                     recent.getMax() / NANOS_PER_SECOND);
         }
     }

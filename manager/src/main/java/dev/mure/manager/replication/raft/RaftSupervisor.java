@@ -34,7 +34,8 @@ final class RaftSupervisor implements AutoCloseable {
      *
      * @param leaderlessTimeout the time without contact from any leader after which this member must start an election
      */
-    RaftSupervisor(LocalRaftServer server, StateFeed feed, AppliedIndexFile appliedIndex, FatalErrorSignal fatalSignal, Duration leaderlessTimeout) {
+    RaftSupervisor(LocalRaftServer server, StateFeed feed, AppliedIndexFile appliedIndex, FatalErrorSignal fatalSignal,
+            Duration leaderlessTimeout) {
         this.server = server;
         this.feed = feed;
         this.appliedIndex = appliedIndex;
@@ -70,12 +71,14 @@ final class RaftSupervisor implements AutoCloseable {
             log.debug("Ratis does not run yet, or not any more", e);
         }
         long applied = feed.logIndex();
-        checksWithoutProgress = applied != lastApplied || applied >= server.commitIndex() ? 0 : checksWithoutProgress + 1;
+        checksWithoutProgress =
+                applied != lastApplied || applied >= server.commitIndex() ? 0 : checksWithoutProgress + 1;
         lastApplied = applied;
         if (checksWithoutProgress >= MAX_CHECKS_WITHOUT_PROGRESS) {
             fatalSignal.raise(FatalReason.Kind.STUCK,
                     "log index " + server.commitIndex() + " is committed, but nothing was applied after "
-                            + applied + " for " + POLL_INTERVAL.multipliedBy(MAX_CHECKS_WITHOUT_PROGRESS).toSeconds() + " s");
+                            + applied + " for " + POLL_INTERVAL.multipliedBy(MAX_CHECKS_WITHOUT_PROGRESS).toSeconds()
+                            + " s");
         }
     }
 

@@ -144,7 +144,8 @@ public final class ReadBarrier {
         }
         LinkedBlockingQueue<ProbeResponse> responses = new LinkedBlockingQueue<>();
         Set<Voter> all = queried.all();
-        all.stream().filter(voter -> !voter.peerId().equals(self)).forEach(voter -> sendProbe(voter.peerId(), responses));
+        all.stream().filter(voter -> !voter.peerId().equals(self))
+                .forEach(voter -> sendProbe(voter.peerId(), responses));
         int outstanding = (int) all.stream().filter(voter -> !voter.peerId().equals(self)).count();
         while (!queried.hasMajority(confirmed::contains)) {
             ProbeResponse response = outstanding == 0 ? null : awaitResponse(responses, term, deadline);
@@ -166,7 +167,8 @@ public final class ReadBarrier {
     /**
      * Returns the next response; null if the deadline has passed, or the term has ended so that no response can help.
      */
-    private static @Nullable ProbeResponse awaitResponse(LinkedBlockingQueue<ProbeResponse> responses, LeaderTerm term, Deadline deadline)
+    private static @Nullable ProbeResponse awaitResponse(LinkedBlockingQueue<ProbeResponse> responses, LeaderTerm term,
+            Deadline deadline)
             throws InterruptedException {
         ProbeResponse response = null;
         while (response == null && !deadline.isExpired() && term.isOpen()) {

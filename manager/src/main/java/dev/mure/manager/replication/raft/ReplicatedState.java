@@ -2,21 +2,21 @@ package dev.mure.manager.replication.raft;
 
 import com.google.common.base.Throwables;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.manager.replication.raft.disk.IntroducedKeys;
+import dev.mure.manager.replication.encryption.DataKey;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.IntegrityException;
+import dev.mure.manager.replication.encryption.KeyLock;
+import dev.mure.manager.replication.encryption.KeyMissingException;
+import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
+import dev.mure.manager.replication.raft.disk.IntroducedKeys;
 import dev.mure.manager.replication.raft.disk.LogCheck;
 import dev.mure.manager.replication.raft.disk.LogOverlap;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.feed.StateFeed;
-import dev.mure.manager.replication.encryption.IntegrityException;
-import dev.mure.manager.replication.encryption.DataKey;
-import dev.mure.manager.replication.encryption.DataKeys;
-import dev.mure.manager.replication.encryption.KeyLock;
-import dev.mure.manager.replication.encryption.KeyMissingException;
-import dev.mure.manager.replication.encryption.UnlockKey;
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.manager.state.store.TransactionResult;
@@ -310,10 +310,12 @@ final class ReplicatedState extends BaseStateMachine {
             // The failure is the same on every member, so reject the batch and keep the cluster running.
             log.error("Entry {} can't be applied and is rejected", entry.getIndex(), e);
             TransactionResult rejected = new TransactionResult.Rejected("it can't be applied: " + e);
-            return new ApplyResult(before, StateDelta.NONE, Collections.nCopies(batch.getTransactionsCount(), rejected));
+            return new ApplyResult(before, StateDelta.NONE,
+                    Collections.nCopies(batch.getTransactionsCount(), rejected));
         } catch (Error e) {
             // Running out of memory is local to this member: continuing would make its state diverge from the others.
-            fatalSignal.raise(FatalReason.Kind.APPLY_FAILED, "entry " + entry.getIndex() + " could not be applied: " + e);
+            fatalSignal.raise(FatalReason.Kind.APPLY_FAILED,
+                    "entry " + entry.getIndex() + " could not be applied: " + e);
             throw e;
         }
         storeNewKeys(entry, batch, applied);

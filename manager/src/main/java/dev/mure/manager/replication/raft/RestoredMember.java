@@ -1,13 +1,12 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
-
-import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,8 +71,11 @@ public final class RestoredMember {
         snapshots.init(storage);
         boolean _ = snapshots.write(state, SNAPSHOT_POSITION);
         storage.getMetadataFile()
-                .persist(RaftStorageMetadata.valueOf(SNAPSHOT_POSITION.getTerm(), RaftPeerId.valueOf(identity.peerId())));
+                .persist(RaftStorageMetadata.valueOf(SNAPSHOT_POSITION.getTerm(),
+                        RaftPeerId.valueOf(identity.peerId())));
         DurableFiles.write(current.resolve("raft-meta.conf"),
-                ForcedRecovery.singleMemberConfiguration(SNAPSHOT_POSITION, identity.peerId(), settings.advertisedAddress()).toByteArray());
+                ForcedRecovery
+                        .singleMemberConfiguration(SNAPSHOT_POSITION, identity.peerId(), settings.advertisedAddress())
+                        .toByteArray());
     }
 }

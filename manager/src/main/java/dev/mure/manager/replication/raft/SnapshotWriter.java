@@ -104,7 +104,8 @@ final class SnapshotWriter implements AutoCloseable {
         long now = nanoTime.getAsLong();
         boolean delayed = now - delayedUntilNanos < 0;
         return requested
-                || (!delayed && policy.isDue(entries, bytes, Duration.ofNanos(now - lastSnapshotNanos), latestSnapshotBytes));
+                || (!delayed && policy.isDue(entries, bytes, Duration.ofNanos(now - lastSnapshotNanos),
+                        latestSnapshotBytes));
     }
 
     private void resetCounters() {

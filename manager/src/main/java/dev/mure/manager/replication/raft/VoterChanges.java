@@ -72,7 +72,8 @@ final class VoterChanges {
                 throw new TimeoutException(peerId + " was not removed within " + timeout
                         + "; it may be yet, and may be tried again");
             }
-            Optional<Throwable> failure = awaitFailure(server.removeVoter(voters.current(), peerId), deadline.remaining());
+            Optional<Throwable> failure =
+                    awaitFailure(server.removeVoter(voters.current(), peerId), deadline.remaining());
             if (failure.isPresent()) {
                 backOffOrThrow(peerId, "removed", failure.get());
             }
@@ -128,7 +129,8 @@ final class VoterChanges {
             case LeaderNotReadyException notReady -> Thread.sleep(RETRY_DELAY);
             // The membership was changed concurrently.
             case SetConfigurationException conflict -> Thread.sleep(RETRY_DELAY);
-            case LeaderSteppingDownException steppingDown -> throw new NotLeaderException("leadership is being given up");
+            case LeaderSteppingDownException steppingDown ->
+                    throw new NotLeaderException("leadership is being given up");
             case org.apache.ratis.protocol.exceptions.NotLeaderException notLeader ->
                     throw new NotLeaderException("this manager does not lead");
             default -> throw new MembershipException(peerId + " can't be " + action + ": " + failure.getMessage());

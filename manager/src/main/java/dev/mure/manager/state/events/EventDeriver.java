@@ -128,7 +128,8 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         if (type.isEmpty() || (current.isEmpty() && after.object(id).isPresent() && !removedNetwork)) {
             return Optional.empty();
         }
-        boolean isUpdate = current.isPresent() && before.objectNamed(current.get().getKindCase(), current.get().getName()).isPresent();
+        boolean isUpdate = current.isPresent()
+                && before.objectNamed(current.get().getKindCase(), current.get().getName()).isPresent();
         return isUpdate
                 ? Optional.of(event(type, UPDATE, id, nameAttributes(current.get().getName())))
                 : createOrRemoveEvent(type, id, old.map(NamedObject::getName), current.map(NamedObject::getName));
@@ -144,7 +145,8 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         };
     }
 
-    private Optional<Event> createOrRemoveEvent(String type, String id, Optional<String> old, Optional<String> current) {
+    private Optional<Event> createOrRemoveEvent(String type, String id, Optional<String> old,
+            Optional<String> current) {
         return current.isPresent()
                 ? Optional.of(event(type, CREATE, id, nameAttributes(current.get())))
                 : old.map(name -> event(type, REMOVE, id, nameAttributes(name)));

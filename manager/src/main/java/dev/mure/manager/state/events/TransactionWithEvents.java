@@ -1,7 +1,7 @@
 package dev.mure.manager.state.events;
 
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.v1.Event;

@@ -31,7 +31,9 @@ public final class ExpandedSpec {
                 .map(Revision::getTask)
                 .orElseGet(TaskSpec::getDefaultInstance);
         TaskSpec expanded = SpecTemplates.mapValues(spec, text -> expand(state, task, text));
-        return task.getGenericResourcesCount() == 0 ? expanded : withResources(expanded, task.getGenericResourcesList());
+        return task.getGenericResourcesCount() == 0
+                ? expanded
+                : withResources(expanded, task.getGenericResourcesList());
     }
 
     /**

@@ -45,7 +45,8 @@ public final class TaskNetworks {
     public static SortedSet<String> of(ClusterState state, Service service) {
         SortedSet<String> networks = new TreeSet<>();
         // Fast path: most services have no networks, and some have thousands of tasks.
-        if (state.revisionsOf(service.getId()).stream().allMatch(revision -> revision.getTask().getNetworksCount() == 0)) {
+        if (state.revisionsOf(service.getId()).stream()
+                .allMatch(revision -> revision.getTask().getNetworksCount() == 0)) {
             return networks;
         }
         Stream<Long> current = service.getRemoved() ? Stream.empty() : Stream.of(service.getRevision());

@@ -132,8 +132,9 @@ public final class Applier {
     /** Throws if the feature level is higher than this version supports. */
     static void requireSupported(String description, int featureLevel) {
         if (featureLevel > FeatureLevel.CURRENT) {
-            throw new UnsupportedEntryException(description + " needs feature level " + featureLevel + ", this build has "
-                    + FeatureLevel.CURRENT + ": install the version that the other managers run");
+            throw new UnsupportedEntryException(
+                    description + " needs feature level " + featureLevel + ", this build has "
+                            + FeatureLevel.CURRENT + ": install the version that the other managers run");
         }
     }
 

@@ -16,7 +16,8 @@ record NodeLoads(TreePMap<String, NodeLoad> byNode, TreePMap<String, TreePMap<St
 
     /** True if two versions of a task contribute the same load, as they do after most changes. */
     static boolean hasSameLoad(Task before, Task after) {
-        return countsTowardLoad(before) == countsTowardLoad(after) && TaskStates.isLive(before) == TaskStates.isLive(after)
+        return countsTowardLoad(before) == countsTowardLoad(after)
+                && TaskStates.isLive(before) == TaskStates.isLive(after)
                 && before.getNodeId().equals(after.getNodeId())
                 && before.getServiceId().equals(after.getServiceId())
                 && before.getSlot() == after.getSlot()

@@ -18,9 +18,11 @@ import java.util.function.LongBinaryOperator;
  * @param ports only ports with a fixed number, because a port that the runtime chooses never collides
  * @param counted the amount of each discrete resource
  */
-public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort> ports, SortedMap<CountedResource, Long> counted) {
+public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort> ports,
+        SortedMap<CountedResource, Long> counted) {
 
-    public static final ResourceDemand NONE = new ResourceDemand(0, 0, Collections.emptySortedSet(), Collections.emptySortedMap());
+    public static final ResourceDemand NONE =
+            new ResourceDemand(0, 0, Collections.emptySortedSet(), Collections.emptySortedMap());
 
     public ResourceDemand {
         ports = Collections.unmodifiableSortedSet(ports);
@@ -82,7 +84,8 @@ public record ResourceDemand(long nanoCpus, long memoryBytes, SortedSet<HostPort
 
     /** Returns the demand of running one after the other, never concurrently. */
     public ResourceDemand max(ResourceDemand other) {
-        return new ResourceDemand(Math.max(nanoCpus, other.nanoCpus), Math.max(memoryBytes, other.memoryBytes), unionOfPorts(other),
+        return new ResourceDemand(Math.max(nanoCpus, other.nanoCpus), Math.max(memoryBytes, other.memoryBytes),
+                unionOfPorts(other),
                 mergeCounted(other, Math::max));
     }
 

@@ -41,6 +41,7 @@ record RevisionTable(TreePMap<String, TreePMap<Long, Revision>> byService) {
 
     RevisionTable minus(String serviceId, long number) {
         TreePMap<Long, Revision> remaining = of(serviceId).minus(number);
-        return new RevisionTable(remaining.isEmpty() ? byService.minus(serviceId) : byService.plus(serviceId, remaining));
+        return new RevisionTable(
+                remaining.isEmpty() ? byService.minus(serviceId) : byService.plus(serviceId, remaining));
     }
 }

@@ -28,8 +28,9 @@ import org.pcollections.TreePSet;
 record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byService, MultimapIndex<String> byNode,
         TreePSet<String> withoutNode, TreePSet<String> leaving, NodeLoads loads) {
 
-    static final TaskTable EMPTY = new TaskTable(TreePMap.empty(), MultimapIndex.empty(), MultimapIndex.empty(), TreePSet.empty(),
-            TreePSet.empty(), NodeLoads.EMPTY);
+    static final TaskTable EMPTY =
+            new TaskTable(TreePMap.empty(), MultimapIndex.empty(), MultimapIndex.empty(), TreePSet.empty(),
+                    TreePSet.empty(), NodeLoads.EMPTY);
 
     /** Builds a table in bulk, much faster than adding the tasks one by one. */
     static TaskTable of(Collection<Task> tasks, Function<Task, ResourceDemand> demands) {
@@ -146,7 +147,8 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
 
     /** True if the node indexes need no update, as after most changes, which only affect the status. */
     private static boolean hasSamePlacement(Task before, Task after) {
-        return before.getNodeId().equals(after.getNodeId()) && TaskStates.isDesired(before) == TaskStates.isDesired(after);
+        return before.getNodeId().equals(after.getNodeId())
+                && TaskStates.isDesired(before) == TaskStates.isDesired(after);
     }
 
     private static boolean isUnassigned(Task task) {
@@ -171,11 +173,15 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
     }
 
     private TaskTable withLoad(Task task, Function<Task, ResourceDemand> demands) {
-        return NodeLoads.countsTowardLoad(task) ? with(loads.plus(task, demands.apply(task), countSiblings(task))) : this;
+        return NodeLoads.countsTowardLoad(task)
+                ? with(loads.plus(task, demands.apply(task), countSiblings(task)))
+                : this;
     }
 
     private TaskTable withoutLoad(Task task, Function<Task, ResourceDemand> demands) {
-        return NodeLoads.countsTowardLoad(task) ? with(loads.minus(task, demands.apply(task), countSiblings(task))) : this;
+        return NodeLoads.countsTowardLoad(task)
+                ? with(loads.minus(task, demands.apply(task), countSiblings(task)))
+                : this;
     }
 
     /** Returns the number of other tasks of the same slot that count toward the node's load. */

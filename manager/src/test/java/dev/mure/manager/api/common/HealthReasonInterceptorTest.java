@@ -58,7 +58,8 @@ class HealthReasonInterceptorTest {
         String name = InProcessServerBuilder.generateName();
         Server server = InProcessServerBuilder.forName(name)
                 .addService(ServerInterceptors.interceptForward(
-                        ServerInterceptors.intercept(health.getHealthService(), new HealthReasonInterceptor(() -> obstacle)),
+                        ServerInterceptors.intercept(health.getHealthService(),
+                                new HealthReasonInterceptor(() -> obstacle)),
                         AccessControl.callerFromHeader()))
                 .build()
                 .start();

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.common;
 
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.swarm.ClusterBackups;
 import dev.mure.manager.replication.backup.BackupContent;

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;

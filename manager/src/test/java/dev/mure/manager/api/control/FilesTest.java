@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.NewFields;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecLimits;
@@ -257,7 +257,8 @@ class FilesTest {
                         "secret: target \"/run/secrets/db\" is given twice"),
                 bad(spec -> spec.addSecrets(secret("db")).addConfigs(config("/run/secrets/db")),
                         "config: target \"/run/secrets/db\" is given twice"),
-                bad(spec -> spec.addConfigs(config("a")).addConfigs(config("/a/b")), "one would have to be a directory"),
+                bad(spec -> spec.addConfigs(config("a")).addConfigs(config("/a/b")),
+                        "one would have to be a directory"),
                 bad(spec -> spec.addConfigs(config("../a")), "config: target \"../a\" is not the path of a file"),
                 bad(spec -> spec.addConfigs(config("a/")), "config: target \"a/\" is not the path of a file"),
                 bad(spec -> spec.addConfigs(config("/run/secrets")), "is not the path of a file"),

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.manager.NodeMutations;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;

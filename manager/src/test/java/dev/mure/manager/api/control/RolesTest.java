@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;

@@ -10,9 +10,9 @@ import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.object.CreateNetwork;
 import dev.mure.manager.api.control.object.RemoveNetwork;
 import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RollbackService;
 import dev.mure.manager.api.control.service.UpdateService;
 import dev.mure.manager.planning.AgentCompatibility;
@@ -201,7 +201,8 @@ class ServiceNetworksTest {
     }
 
     private static ServiceSpec inStack(String stack, String name, String... networks) {
-        return spec(stack + "_" + name, networks).toBuilder().addAllLabels(StackLabel.withStack(List.of(), stack)).build();
+        return spec(stack + "_" + name, networks).toBuilder().addAllLabels(StackLabel.withStack(List.of(), stack))
+                .build();
     }
 
     @Test

@@ -82,7 +82,8 @@ class ServiceVolumesTest {
         note("/a");
         assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(create("/b"))).withMessage(REFUSED);
         decide(create("/a"));
-        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> update("redis:1", "/b")).withMessage(REFUSED);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> update("redis:1", "/b"))
+                .withMessage(REFUSED);
     }
 
     /** Builds that did not look let it happen. */

@@ -1,11 +1,11 @@
 package dev.mure.manager.api.dispatcher;
 
-import dev.mure.manager.api.common.LocalAgentReporter;
+import dev.mure.manager.api.common.AgentReporter;
 import dev.mure.manager.api.common.Caller;
-import dev.mure.manager.api.common.InMemoryManager.FakeLeadership;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.ImmediateDecisions;
-import dev.mure.manager.api.common.AgentReporter;
+import dev.mure.manager.api.common.InMemoryManager.FakeLeadership;
+import dev.mure.manager.api.common.LocalAgentReporter;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.common.TestCallers;
 import dev.mure.v1.AgentStreamMessage;

@@ -44,7 +44,8 @@ class NodeFilesTest {
                     Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId(node).setName(node)).build(),
                     Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node).setSessionId("s")
                             .setManagerId("m")
-                            .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT))).build());
+                            .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
+                            .build());
         }
         secret("db-1", 3);
         revision(1, "db-1");

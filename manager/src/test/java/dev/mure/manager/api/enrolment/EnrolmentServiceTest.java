@@ -12,10 +12,10 @@ import dev.mure.manager.api.common.TestTrust;
 import dev.mure.manager.api.control.trust.RotateJoinToken;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.node.DataDirectory;
+import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
@@ -274,24 +274,27 @@ class EnrolmentServiceTest {
     }
 
     private Credentials join(String nodeId, JoinToken token) throws Exception {
-        return new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(nodeId)))).enroll(token, csr -> {
-            IssueCertificateResponse answer = stub().issueCertificate(IssueCertificateRequest.newBuilder()
-                    .setToken(token.text())
-                    .setNodeId(nodeId)
-                    .setNodeName("host")
-                    .setCertificateRequest(ByteString.copyFrom(csr))
-                    .build());
-            return CertificateEnroller.IssuedCertificate.parse(answer.getCertificate().toByteArray(),
-                    answer.getRootCertificate().toByteArray(), answer.getOutgoingRootCertificate().toByteArray(),
-                    answer.getCrossCertificate().toByteArray());
-        });
+        return new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(nodeId)))).enroll(token,
+                csr -> {
+                    IssueCertificateResponse answer = stub().issueCertificate(IssueCertificateRequest.newBuilder()
+                            .setToken(token.text())
+                            .setNodeId(nodeId)
+                            .setNodeName("host")
+                            .setCertificateRequest(ByteString.copyFrom(csr))
+                            .build());
+                    return CertificateEnroller.IssuedCertificate.parse(answer.getCertificate().toByteArray(),
+                            answer.getRootCertificate().toByteArray(),
+                            answer.getOutgoingRootCertificate().toByteArray(),
+                            answer.getCrossCertificate().toByteArray());
+                });
     }
 
     /** A request with a key that lies in a directory of that name. */
     private IssueCertificateRequest request(String nodeId, String directory) {
         ByteString[] csr = new ByteString[1];
         try {
-            new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(directory)))).enroll(trust.token(NodeRole.WORKER),
+            new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(directory)))).enroll(
+                    trust.token(NodeRole.WORKER),
                     request -> {
                         csr[0] = ByteString.copyFrom(request);
                         throw new IOException("only for the request");

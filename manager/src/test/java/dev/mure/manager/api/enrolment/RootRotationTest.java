@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.planning.RootRotationRule;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Certificates;

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Message;
 import dev.mure.manager.api.common.Caller;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.common.Statuses;
@@ -151,7 +151,8 @@ class LeaderForwardingTest {
                 leaders.clear();
                 leaders.add("m1");
                 return Context.current().withValue(Caller.CONTEXT_KEY, Caller.LOCAL_OPERATOR)
-                        .call(() -> link.forward(ControlGrpc.getCreateServiceMethod(), request, Duration.ofSeconds(30)));
+                        .call(() -> link.forward(ControlGrpc.getCreateServiceMethod(), request,
+                                Duration.ofSeconds(30)));
             }, LeaderClient.Outcome.Succeeded.class::isInstance);
         }
     }
@@ -277,7 +278,8 @@ class LeaderForwardingTest {
         assertThatThrownBy(() -> peer.admitManager(AdmitManagerRequest.newBuilder().setClusterId("other").build()))
                 .hasMessageStartingWith("FAILED_PRECONDITION: the manager wants to join cluster \"other\"");
         assertThatThrownBy(
-                () -> peer.admitManager(AdmitManagerRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build()))
+                () -> peer.admitManager(
+                        AdmitManagerRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build()))
                 .hasMessageStartingWith("INVALID_ARGUMENT: a manager that joins must name");
         assertThatThrownBy(() -> peer.report(ReportRequest.newBuilder().setManagerId("m1").build()))
                 .hasMessageStartingWith("INVALID_ARGUMENT: a manager speaks for itself only");

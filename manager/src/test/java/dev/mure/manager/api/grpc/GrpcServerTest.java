@@ -2,8 +2,8 @@ package dev.mure.manager.api.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.v1.ControlGrpc;
 import io.grpc.ManagedChannel;
 import io.grpc.health.v1.HealthCheckRequest;

@@ -40,15 +40,18 @@ class RequestLimitsTest {
     @Test
     void refusesATextThatIsTooLongInBytes() {
         assertThat(
-                RequestLimits.validate(request(ContainerSpec.newBuilder().addArgs("x".repeat(SpecLimits.TEXT_BYTES + 1)))))
+                RequestLimits
+                        .validate(request(ContainerSpec.newBuilder().addArgs("x".repeat(SpecLimits.TEXT_BYTES + 1)))))
                 .hasValueSatisfying(line -> assertThat(line).startsWith("args: \"xxx")
                         .endsWith("is too long: at most 131072 bytes are allowed"));
         assertThat(
-                RequestLimits.validate(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2)))))
+                RequestLimits
+                        .validate(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2)))))
                 .isEmpty();
         assertThat(
                 RequestLimits
-                        .validate(request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2 + 1)))))
+                        .validate(
+                                request(ContainerSpec.newBuilder().setUser("ü".repeat(SpecLimits.TEXT_BYTES / 2 + 1)))))
                 .isPresent();
     }
 

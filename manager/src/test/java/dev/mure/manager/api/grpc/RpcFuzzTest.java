@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
 import dev.mure.fuzz.Fuzz;
-import dev.mure.manager.api.common.LocalAgentReporter;
 import dev.mure.manager.api.common.BytesMarshaller;
 import dev.mure.manager.api.common.Caller;
-import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.ImmediateDecisions;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.LocalAgentReporter;
 import dev.mure.manager.api.common.RandomMessages;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.common.TestCallers;

@@ -9,8 +9,8 @@ import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.common.TestOperator;
 import dev.mure.manager.api.common.TestTrust;
-import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.limits.HttpTimeouts;
+import dev.mure.manager.state.limits.Limits;
 import dev.mure.trust.Certificates;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
@@ -236,7 +236,8 @@ class HttpApiServerTest extends HttpServerFixture {
 
     @Test
     void saysThatThereIsNoSuchGroupForTheSocket() {
-        HttpApiServer.Socket socket = new HttpApiServer.Socket(directory.resolve("other.sock"), Optional.of("no-such-group"));
+        HttpApiServer.Socket socket =
+                new HttpApiServer.Socket(directory.resolve("other.sock"), Optional.of("no-such-group"));
         try (HttpApiServer other = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.DEFAULT, List.of())) {
             assertThatThrownBy(other::start).isInstanceOf(IOException.class)
                     .hasMessageContaining("there is no group no-such-group");
@@ -249,7 +250,8 @@ class HttpApiServerTest extends HttpServerFixture {
         Path socket = directory.resolve("mure.sock");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket))).isEqualTo("rw-rw----");
         try (HttpApiServer second =
-                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(), HttpTimeouts.DEFAULT,
+                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(),
+                        HttpTimeouts.DEFAULT,
                         List.of())) {
             assertThatThrownBy(second::start).isInstanceOf(IOException.class)
                     .hasMessageContaining("another process serves");
@@ -259,7 +261,8 @@ class HttpApiServerTest extends HttpServerFixture {
         assertThat(socket).doesNotExist();
         Files.createFile(socket);
         try (HttpApiServer third =
-                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(), HttpTimeouts.DEFAULT,
+                new HttpApiServer(new HttpApiServer.Socket(socket, Optional.empty()), Optional.empty(),
+                        HttpTimeouts.DEFAULT,
                         List.of(new HealthHandler(Optional::empty)))) {
             third.start();
             try (RawHttp client = new RawHttp(unix())) {

@@ -37,8 +37,9 @@ class JsonFuzzTest {
             good.add(printed(new RandomMessages(Fuzz.random(i)).like(CreateServiceRequest.getDefaultInstance())));
         }
         int[] run = {0};
-        Fuzz.allowing(IOException.class).fuzzStrings(good, text -> MessageCodec.JSON.parse(text.getBytes(StandardCharsets.UTF_8),
-                PROTOTYPES.get(run[0]++ % PROTOTYPES.size())));
+        Fuzz.allowing(IOException.class).fuzzStrings(good,
+                text -> MessageCodec.JSON.parse(text.getBytes(StandardCharsets.UTF_8),
+                        PROTOTYPES.get(run[0]++ % PROTOTYPES.size())));
     }
 
     private static String printed(Message message) {
@@ -56,7 +57,8 @@ class JsonFuzzTest {
         for (Message prototype : PROTOTYPES) {
             good.add(new RandomMessages(Fuzz.random(1)).like(prototype).toByteArray());
         }
-        Fuzz.allowing(IOException.class).fuzzBytes(good, bytes -> MessageCodec.PROTO.parse(bytes, PROTOTYPES.getFirst()));
+        Fuzz.allowing(IOException.class).fuzzBytes(good,
+                bytes -> MessageCodec.PROTO.parse(bytes, PROTOTYPES.getFirst()));
     }
 
     @Test

@@ -66,7 +66,8 @@ class PlantedProblemsTest {
     Stream<DynamicTest> causeAndStepAreNamed() {
         return Stream.of(
                 // ---- no node
-                new Planted("no room for the CPUs", sized(2).update(reserving(8 * CPU, 0)).scale(1), ProblemKind.NO_CPUS,
+                new Planted("no room for the CPUs", sized(2).update(reserving(8 * CPU, 0)).scale(1),
+                        ProblemKind.NO_CPUS,
                         "web.1",
                         "no suitable node (insufficient resources on 2 nodes): needs 8 CPUs",
                         "n1: needs 8 CPUs, 4 left",
@@ -340,7 +341,8 @@ class PlantedProblemsTest {
                 new Planted("stage waiting",
                         updated(policy -> policy.addPauseAfter(Share.newBuilder().setCount(2)), "v2"),
                         ProblemKind.STAGE_WAITS, "web", "stage: 2 slots are done", "", "mure rollout resume web"),
-                new Planted("update paused after failures", updated(policy -> policy, "crash"), ProblemKind.UPDATE_FAILED,
+                new Planted("update paused after failures", updated(policy -> policy, "crash"),
+                        ProblemKind.UPDATE_FAILED,
                         "web",
                         "paused: web.1 failed on node n1", "failed on n1", "mure service rollback web"),
                 new Planted("rolled back",
@@ -530,7 +532,8 @@ class PlantedProblemsTest {
     void whereAllIsWellNothingIsSaid() {
         assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.HEALTHY)).isEmpty();
         assertThat(all(Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)
-                .settleFor(30_000), ManagerObservations.HEALTHY)).as("an empty node that is drained is as wanted").isEmpty();
+                .settleFor(30_000), ManagerObservations.HEALTHY)).as("an empty node that is drained is as wanted")
+                .isEmpty();
     }
 
     @Test
@@ -552,8 +555,10 @@ class PlantedProblemsTest {
     void managersThatDoNotAnswerComeFirst() {
         Scenario web = Scenario.nodes(2).create("v1", 1).settle();
         Instant since = Instant.parse("2026-11-23T02:49:24Z");
-        assertThat(all(web, new ManagerObservations(Optional.of("2 of 3 managers are unreachable: m2, m3"), Optional.of(since),
-                Map.of(), Optional.empty())).getFirst().getCause()).isEqualTo("quorum-lost");
+        assertThat(all(web,
+                new ManagerObservations(Optional.of("2 of 3 managers are unreachable: m2, m3"), Optional.of(since),
+                        Map.of(), Optional.empty()))
+                .getFirst().getCause()).isEqualTo("quorum-lost");
         assertThat(all(web, new ManagerObservations(Optional.empty(), Optional.of(since), Map.of(),
                 Optional.empty())).getFirst().getSummary())
                 .isEqualTo("no manager leads since 2026-11-23T02:49:24Z");

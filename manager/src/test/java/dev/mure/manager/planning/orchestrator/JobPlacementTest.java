@@ -49,7 +49,8 @@ class JobPlacementTest {
     @ValueSource(booleans = {false, true})
     void finishesOnADrainedNodeAndTheDrainSaysSo(boolean global) {
         Scenario job = running(global).availability("n1", Node.Availability.DRAIN);
-        assertThat(new Explanations(job.state(), job.now(), ManagerObservations.HEALTHY).of(job.state().node("n1").orElseThrow()))
+        assertThat(new Explanations(job.state(), job.now(), ManagerObservations.HEALTHY)
+                .of(job.state().node("n1").orElseThrow()))
                 .anySatisfy(drain -> assertThat(drain.getDetailsList()).singleElement().asString()
                         .endsWith(": is a running job: the drain waits for it to finish"));
         assertFinishesOnce(job);

@@ -7,8 +7,8 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.Scenario;
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.GlobalMode;
@@ -104,7 +104,8 @@ class LargeChangesTest {
     }
 
     private static String count(ClusterState state) {
-        List<String> nodes = state.tasks().stream().filter(TaskStates::isDesired).map(task -> task.getNodeId()).toList();
+        List<String> nodes =
+                state.tasks().stream().filter(TaskStates::isDesired).map(task -> task.getNodeId()).toList();
         return nodes.size() + "/" + nodes.stream().filter(node -> !node.isEmpty()).count();
     }
 

@@ -80,7 +80,8 @@ class RemovalFenceTest {
     }
 
     private static Explanation explanation(Scenario cluster) {
-        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.HEALTHY).of(cluster.newest(1)).getFirst();
+        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.HEALTHY).of(cluster.newest(1))
+                .getFirst();
     }
 
     @ParameterizedTest

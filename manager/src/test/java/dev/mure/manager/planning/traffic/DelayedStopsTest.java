@@ -217,7 +217,8 @@ class DelayedStopsTest {
         RolloutView view = new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout());
         assertThat(view.getWaitingForList()).anySatisfy(line -> assertThat(line).startsWith("web." + old.getSlot()
                 + " keeps its old task serving on " + old.getNodeId() + ", shutdown-delay: 18s left"));
-        assertThat(new TaskProblem(web.state()).describe(old)).isEqualTo("keeps serving until its shutdown delay is over");
+        assertThat(new TaskProblem(web.state()).describe(old))
+                .isEqualTo("keeps serving until its shutdown delay is over");
     }
 
     @ParameterizedTest

@@ -44,8 +44,9 @@ class RouteSnapshotTest {
     void aTargetWithAnotherAddressIsRemovedAndAdded() {
         RouteSnapshot after = all(route("web", 1, 1).addTargets(target(2, "moved:7375")));
 
-        assertThat(after.diffFrom(all(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges()).isEqualTo(
-                TargetChanges.newBuilder().addRemovedTaskIds("t2").addAdded(target(2, "moved:7375")).build());
+        assertThat(after.diffFrom(all(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges())
+                .isEqualTo(
+                        TargetChanges.newBuilder().addRemovedTaskIds("t2").addAdded(target(2, "moved:7375")).build());
     }
 
     @Test

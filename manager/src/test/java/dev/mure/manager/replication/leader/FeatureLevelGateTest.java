@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.control.object.CreateNetwork;
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;

@@ -12,8 +12,8 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.replication.raft.CommitOutcome;
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Cluster;
@@ -177,7 +177,8 @@ class LeaderLoopTest {
 
         assertThat(later.get()).isEqualTo("n2 at 2");
         assertThat(seen.get()).isTrue();
-        assertThatThrownBy(refused::get).cause().isInstanceOf(RejectedException.class).hasMessage("there is n1 already");
+        assertThatThrownBy(refused::get).cause().isInstanceOf(RejectedException.class)
+                .hasMessage("there is n1 already");
     }
 
     @Test

@@ -1,12 +1,12 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.fuzz.Fuzz;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
-import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.UnsupportedEntryException;
 import dev.mure.v1.Batch;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
-import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.v1.Batch;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.Cluster;

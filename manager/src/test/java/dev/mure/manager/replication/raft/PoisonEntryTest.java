@@ -158,7 +158,8 @@ class PoisonEntryTest {
         SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotWriter writer =
                 new SnapshotWriter(SnapshotPolicy.DEFAULT, directory, timeout -> {}, () -> 0, System::nanoTime);
-        return new ReplicatedState(rules, codec, TestKeys.fresh(), feed, directory, writer, fate, TermIndex.INITIAL_VALUE,
+        return new ReplicatedState(rules, codec, TestKeys.fresh(), feed, directory, writer, fate,
+                TermIndex.INITIAL_VALUE,
                 new Ignoring());
     }
 

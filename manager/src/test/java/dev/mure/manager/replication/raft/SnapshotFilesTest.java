@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
-import dev.mure.manager.replication.raft.disk.SnapshotDamagedException;
-import dev.mure.manager.replication.raft.disk.SnapshotFile;
-import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.replication.raft.disk.DurableFiles;
+import dev.mure.manager.replication.raft.disk.SnapshotDamagedException;
+import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
+import dev.mure.manager.replication.raft.disk.SnapshotFile;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.SnapshotHeader;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
-import dev.mure.manager.replication.raft.disk.SnapshotFile;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
+import dev.mure.manager.replication.raft.disk.SnapshotFile;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import java.nio.file.Files;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.features.FeatureLevel;
+import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.replication.raft.feed.StateChange;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
-import dev.mure.manager.replication.encryption.DataKeys;
-import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.Batch;

@@ -1,12 +1,11 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.disk.EntryCodec;
-
 import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyLock;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.LogCipher;
+import dev.mure.manager.replication.raft.disk.EntryCodec;
 import java.security.SecureRandom;
 import java.util.List;
 

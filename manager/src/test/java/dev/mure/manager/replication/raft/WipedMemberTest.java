@@ -32,8 +32,9 @@ class WipedMemberTest {
             assertThatThrownBy(() -> cluster.restart(lost)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("raft-meta")
                     .hasMessageContaining("join as a new manager");
-            assertThatThrownBy(() -> RaftBootstrap.join(settings, TestCluster.CLUSTER_ID, lost.identity().groupId(), "n",
-                    TestCluster.inClear()))
+            assertThatThrownBy(
+                    () -> RaftBootstrap.join(settings, TestCluster.CLUSTER_ID, lost.identity().groupId(), "n",
+                            TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class);
             assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.inClear()))
                     .isInstanceOf(RaftStartException.class);

@@ -278,7 +278,8 @@ class ApplierTest {
     @Test
     void removedNodesAreRememberedAsLongAsTheirCertificatesMayBeGood() {
         run(at(1, Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build()));
-        assertThat(Mutations.REMOVED_NODE_RETENTION_MILLIS).isGreaterThan(CertificateAuthority.NODE_LIFETIME.toMillis());
+        assertThat(Mutations.REMOVED_NODE_RETENTION_MILLIS)
+                .isGreaterThan(CertificateAuthority.NODE_LIFETIME.toMillis());
         long expired = 2 + Mutations.REMOVED_NODE_RETENTION_MILLIS;
         for (int i = 0; i <= Mutations.MIN_REMOVED_NODES; i++) {
             removeNode("n" + i, 2);

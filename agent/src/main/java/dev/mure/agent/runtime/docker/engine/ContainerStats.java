@@ -6,9 +6,9 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.UsageSample;
 import dev.mure.agent.runtime.UsageSample.Reading;
-import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.node.Deadline;
 import java.nio.charset.StandardCharsets;
@@ -102,7 +102,8 @@ public final class ContainerStats {
         }
         try {
             JsonElement stats = JsonParser.parseString(json);
-            Instant readAt = field(stats, "read").map(JsonElement::getAsString).map(Instant::parse).orElse(Instant.EPOCH);
+            Instant readAt =
+                    field(stats, "read").map(JsonElement::getAsString).map(Instant::parse).orElse(Instant.EPOCH);
             if (!readAt.isAfter(Instant.EPOCH)) {
                 return Optional.empty();
             }

@@ -10,8 +10,8 @@ import com.github.dockerjava.transport.DockerHttpClient;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
-import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TimedCall;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -160,8 +160,9 @@ public final class EngineConnection implements AutoCloseable {
             return cached.get();
         }
         Optional<ApiVersion> version = ApiVersion.negotiate(ping(http));
-        DockerClientConfig versionedConfig = configBuilder().withApiVersion(version.map(ApiVersion::toString).orElse(""))
-                .build();
+        DockerClientConfig versionedConfig =
+                configBuilder().withApiVersion(version.map(ApiVersion::toString).orElse(""))
+                        .build();
         VersionedClient negotiated = new VersionedClient(version, DockerClientImpl.getInstance(versionedConfig, http));
         versionedClient = Optional.of(negotiated);
         return negotiated;
@@ -198,7 +199,8 @@ public final class EngineConnection implements AutoCloseable {
     }
 
     /** Executes a streaming call with additional request headers. */
-    public <T> T stream(String operation, DockerHttpClient.Request.Method method, String path, Map<String, String> headers,
+    public <T> T stream(String operation, DockerHttpClient.Request.Method method, String path,
+            Map<String, String> headers,
             Reader<T> reader) throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try (DockerHttpClient.Response response = http.execute(DockerHttpClient.Request.builder().method(method)
                 .path(versionedClient().pathPrefix() + path).putAllHeaders(headers).build())) {

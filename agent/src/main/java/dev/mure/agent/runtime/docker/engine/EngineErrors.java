@@ -109,9 +109,10 @@ public final class EngineErrors {
             return Kind.APPLICATION;
         }
         // An OCI runtime error is caused by the spec or the image, unless the message points to the host or the engine.
-        return SPEC_FAILURE.matcher(message).find() && !HOST_FAILURE.matcher(message).find() && !ENGINE_FAILURE.matcher(message).find()
-                ? Kind.APPLICATION
-                : Kind.INFRASTRUCTURE;
+        return SPEC_FAILURE.matcher(message).find() && !HOST_FAILURE.matcher(message).find()
+                && !ENGINE_FAILURE.matcher(message).find()
+                        ? Kind.APPLICATION
+                        : Kind.INFRASTRUCTURE;
     }
 
     public static ContainerRuntimeException noSuchContainer(EngineApiException e) {

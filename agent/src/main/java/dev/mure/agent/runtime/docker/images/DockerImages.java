@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker.images;
 
 import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Container;
-import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.ImageStore;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.images.PulledImages.Pulled;
@@ -72,7 +72,8 @@ public final class DockerImages implements ImageStore {
      */
     private record LocalImage(String name, String id) {}
 
-    private Optional<LocalImage> findLocal(Pulled pulledImage) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+    private Optional<LocalImage> findLocal(Pulled pulledImage)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         ImageName image = pulledImage.image();
         String byDigest = image.name() + "@" + image.version();
         Optional<InspectImageResponse> inspected = inspect(byDigest);
@@ -94,7 +95,8 @@ public final class DockerImages implements ImageStore {
         return Objects.requireNonNull(image.getId());
     }
 
-    private Optional<InspectImageResponse> inspect(String name) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+    private Optional<InspectImageResponse> inspect(String name)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         try {
             return Optional.of(
                     engine.call("inspect image " + name, QUERY_TIMEOUT, docker -> docker.inspectImageCmd(name).exec()));
@@ -107,8 +109,10 @@ public final class DockerImages implements ImageStore {
     }
 
     /** Includes stopped containers, because `docker start` needs the image. */
-    private boolean isInUse(LocalImage image) throws EngineApiException, ContainerRuntimeException, InterruptedException {
-        return engine.call("list containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd().withShowAll(true).exec())
+    private boolean isInUse(LocalImage image)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
+        return engine
+                .call("list containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd().withShowAll(true).exec())
                 .stream()
                 .map(Container::getImageId)
                 .anyMatch(image.id()::equals);

@@ -4,8 +4,8 @@ import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Info;
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
-import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.docker.engine.ApiVersion;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -43,7 +43,8 @@ public final class ImageDigests {
      * Returns the engine's local image, with its registry digest if the engine has one; empty if the image is not
      * present.
      */
-    public Optional<ImageName> findLocal(ImageName image) throws EngineApiException, ContainerRuntimeException, InterruptedException {
+    public Optional<ImageName> findLocal(ImageName image)
+            throws EngineApiException, ContainerRuntimeException, InterruptedException {
         return inspect(image).map(inspected -> withRepoDigest(image, inspected));
     }
 
@@ -94,7 +95,8 @@ public final class ImageDigests {
      * @param timeout for the registry's response
      * @throws ContainerRuntimeException IMAGE if every node would get the same error, otherwise any other kind
      */
-    public Optional<String> resolveDigest(RegistryAccess access, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+    public Optional<String> resolveDigest(RegistryAccess access, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
         try {
             Optional<ImageName> localImage = findLocal(access.image());
             if (localImage.isPresent() && isLocalOnly(localImage.get(), access, timeout)) {
@@ -117,7 +119,8 @@ public final class ImageDigests {
      * Returns the platforms that the registry lists for an image with a digest. Engines list none for a single OCI
      * manifest.
      */
-    List<ImagePlatform> platforms(RegistryAccess access, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+    List<ImagePlatform> platforms(RegistryAccess access, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
         if (platforms.get(access.image()).isEmpty()) {
             try {
                 String _ = queryRegistry(access, access.image(), timeout);

@@ -2,8 +2,8 @@ package dev.mure.agent.runtime.docker.images;
 
 import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
-import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
 import dev.mure.agent.runtime.docker.engine.EngineErrors;
@@ -78,12 +78,16 @@ public final class ImageInspector {
     }
 
     /** Describes the image that a container was created from. */
-    public Optional<ImageDetails> describeImageOf(String id, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+    public Optional<ImageDetails> describeImageOf(String id, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
         Optional<JsonObject> container = get("/containers/" + id + "/json", timeout);
-        return container.isEmpty() ? Optional.empty() : inspectLocal(ImageJson.string(container.get(), "Image"), timeout);
+        return container.isEmpty()
+                ? Optional.empty()
+                : inspectLocal(ImageJson.string(container.get(), "Image"), timeout);
     }
 
-    private Optional<ImageDetails> inspectLocal(String image, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+    private Optional<ImageDetails> inspectLocal(String image, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
         return get("/images/" + image + "/json", timeout).map(ImageJson::details);
     }
 
@@ -119,7 +123,8 @@ public final class ImageInspector {
         throw new ContainerRuntimeException(ContainerRuntimeException.Kind.REGISTRY, reason);
     }
 
-    private Optional<JsonObject> get(String path, Duration timeout) throws ContainerRuntimeException, InterruptedException {
+    private Optional<JsonObject> get(String path, Duration timeout)
+            throws ContainerRuntimeException, InterruptedException {
         return TimedCall.run("GET " + path, timeout, () -> {
             try {
                 return Optional.of(engine.stream("GET " + path, Method.GET, path,

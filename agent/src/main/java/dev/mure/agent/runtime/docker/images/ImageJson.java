@@ -59,7 +59,8 @@ public final class ImageJson {
     /** Parses the platforms of index entries, skipping attestation entries. */
     static List<ImagePlatform> platforms(Stream<JsonObject> entries) {
         return entries
-                .filter(entry -> string(entry, "architecture").matches(NAME_PATTERN) && string(entry, "os").matches(NAME_PATTERN))
+                .filter(entry -> string(entry, "architecture").matches(NAME_PATTERN)
+                        && string(entry, "os").matches(NAME_PATTERN))
                 .map(entry -> ImagePlatform.newBuilder()
                         .setArchitecture(string(entry, "architecture"))
                         .setOs(string(entry, "os"))

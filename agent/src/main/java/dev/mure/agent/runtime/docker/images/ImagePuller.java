@@ -62,7 +62,8 @@ public final class ImagePuller {
      *     REGISTRY if the registry is busy or unreachable, UNREACHABLE if the engine does not respond, INFRASTRUCTURE
      *     for any other failure
      */
-    public void pull(RegistryAccess access, Consumer<String> onWait) throws ContainerRuntimeException, InterruptedException {
+    public void pull(RegistryAccess access, Consumer<String> onWait)
+            throws ContainerRuntimeException, InterruptedException {
         ImageName image = access.image();
         permits.acquire();
         try {
@@ -119,11 +120,14 @@ public final class ImagePuller {
                 if (!responded && lastProgress.get() != startNanos) {
                     responded = true;
                     onWait.accept("");
-                } else if (!responded && !silenceReported && System.nanoTime() - startNanos >= SILENCE_THRESHOLD.toNanos()) {
+                } else if (!responded && !silenceReported
+                        && System.nanoTime() - startNanos >= SILENCE_THRESHOLD.toNanos()) {
                     silenceReported = true;
                     onWait.accept(access.noResponseMessage());
                 }
-                Duration timeout = responded || progressTimeout.compareTo(FIRST_RESPONSE_TIMEOUT) < 0 ? progressTimeout : FIRST_RESPONSE_TIMEOUT;
+                Duration timeout = responded || progressTimeout.compareTo(FIRST_RESPONSE_TIMEOUT) < 0
+                        ? progressTimeout
+                        : FIRST_RESPONSE_TIMEOUT;
                 long remainingNanos = timeout.toNanos() - (System.nanoTime() - lastProgress.get());
                 if (remainingNanos <= 0) {
                     return Optional.of("no progress for " + timeout.toSeconds() + " s");

@@ -22,7 +22,8 @@ import java.util.regex.Pattern;
  * @param loginFromService true if the login came with the assignment, so that every node has the same one
  * @param loginError the reason why the user's logins could not be read; empty if they could
  */
-public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boolean loginFromService, String loginError) {
+public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boolean loginFromService,
+        String loginError) {
 
     private static final Pattern LOGIN_REQUIRED = Pattern.compile(
             "no basic auth credentials|authentication required|unauthorized|incorrect username or password");

@@ -53,7 +53,8 @@ final class RegistryClient {
     /**
      * @param image must have a digest
      */
-    RegistryClient(URI base, ImageName image, Optional<StoredLogin> login, SSLSocketFactory socketFactory, Duration timeout) {
+    RegistryClient(URI base, ImageName image, Optional<StoredLogin> login, SSLSocketFactory socketFactory,
+            Duration timeout) {
         this.base = base;
         this.image = image;
         this.login = login;
@@ -121,7 +122,8 @@ final class RegistryClient {
     private String authorize(String challenge) throws IOException {
         String basic = login.filter(credentials -> credentials.identityToken().isEmpty())
                 .map(credentials -> "Basic " + Base64.getEncoder()
-                        .encodeToString((credentials.username() + ':' + credentials.password()).getBytes(StandardCharsets.UTF_8)))
+                        .encodeToString((credentials.username() + ':' + credentials.password())
+                                .getBytes(StandardCharsets.UTF_8)))
                 .orElse("");
         if (!challenge.toLowerCase(Locale.ROOT).startsWith("bearer ")) {
             return basic;

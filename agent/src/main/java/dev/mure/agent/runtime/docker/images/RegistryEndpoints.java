@@ -48,7 +48,8 @@ final class RegistryEndpoints {
     }
 
     private static boolean isInsecure(URI url, String registry, JsonObject config) throws UnknownHostException {
-        String secure = ImageJson.string(ImageJson.object(ImageJson.object(config, "IndexConfigs"), registry), "Secure");
+        String secure =
+                ImageJson.string(ImageJson.object(ImageJson.object(config, "IndexConfigs"), registry), "Secure");
         if (!secure.isEmpty()) {
             return secure.equals("false");
         }

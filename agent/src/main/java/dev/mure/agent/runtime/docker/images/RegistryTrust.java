@@ -44,7 +44,8 @@ record RegistryTrust(Path directory, List<Path> bundles) {
         }
     }
 
-    private static SSLSocketFactory socketFactoryTrusting(List<Path> files) throws IOException, GeneralSecurityException {
+    private static SSLSocketFactory socketFactoryTrusting(List<Path> files)
+            throws IOException, GeneralSecurityException {
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         factory.init((KeyStore) null);
         List<Certificate> caCertificates = new ArrayList<>();

@@ -40,7 +40,8 @@ public final class SharedPulls {
     /** Makes one attempt to pull an image. */
     @FunctionalInterface
     public interface Puller {
-        public void pull(RegistryAccess access, Consumer<String> onWait) throws ContainerRuntimeException, InterruptedException;
+        public void pull(RegistryAccess access, Consumer<String> onWait)
+                throws ContainerRuntimeException, InterruptedException;
     }
 
     /** Includes the login, because a different login may have more permissions. */
@@ -90,7 +91,8 @@ public final class SharedPulls {
                     if (pull.failure.isEmpty()) {
                         return;
                     }
-                    boolean mayRetry = completedSeen - completedBefore < 2 || System.nanoTime() - startNanos < retryPolicy.timeout().toNanos();
+                    boolean mayRetry = completedSeen - completedBefore < 2
+                            || System.nanoTime() - startNanos < retryPolicy.timeout().toNanos();
                     if (pull.registryFailures == 0 || !mayRetry) {
                         throw copyOf(pull.failure.get());
                     }
@@ -118,7 +120,9 @@ public final class SharedPulls {
     private Pull join(PullKey key) {
         long now = System.nanoTime();
         pulls.values().removeIf(candidate -> candidate.waiters == 0
-                && now - candidate.retryAtNanos > (candidate.registryFailures == 0 ? 0 : retryPolicy.maxDelay().toNanos()));
+                && now - candidate.retryAtNanos > (candidate.registryFailures == 0
+                        ? 0
+                        : retryPolicy.maxDelay().toNanos()));
         Pull pull = pulls.computeIfAbsent(key, _ -> new Pull());
         pull.waiters++;
         return pull;
@@ -159,7 +163,8 @@ public final class SharedPulls {
     private void recordResult(Pull pull, Optional<ContainerRuntimeException> failure) {
         pull.completed++;
         pull.failure = failure;
-        boolean retryable = failure.filter(candidate -> candidate.kind() == ContainerRuntimeException.Kind.REGISTRY).isPresent();
+        boolean retryable =
+                failure.filter(candidate -> candidate.kind() == ContainerRuntimeException.Kind.REGISTRY).isPresent();
         pull.registryFailures = retryable ? pull.registryFailures + 1 : 0;
         if (pull.registryFailures == 1) {
             log.warn("Waiting for a registry: {}", pull.failure.get().reason());

@@ -109,7 +109,8 @@ class RegistryClientTest {
 
     private ImageDetails details(StoredLogin login) throws Exception {
         return new RegistryClient(url(registry), ImageName.parse("localhost:1/team/web:1@" + digest(manifest)),
-                Optional.of(login), HttpsURLConnection.getDefaultSSLSocketFactory(), Duration.ofMinutes(1)).fetchDetails();
+                Optional.of(login), HttpsURLConnection.getDefaultSSLSocketFactory(), Duration.ofMinutes(1))
+                .fetchDetails();
     }
 
     private void answer(HttpExchange exchange, int status, String body) throws IOException {

@@ -48,7 +48,8 @@ class SharedPullsTest {
         return new SharedPulls(this::ask, new RetryPolicy(firstPause, longestPause, limit));
     }
 
-    private void ask(RegistryAccess access, Consumer<String> silence) throws ContainerRuntimeException, InterruptedException {
+    private void ask(RegistryAccess access, Consumer<String> silence)
+            throws ContainerRuntimeException, InterruptedException {
         asked.incrementAndGet();
         answers.acquire();
         if (answer.get().isPresent()) {
@@ -139,7 +140,8 @@ class SharedPullsTest {
         SharedPulls pulls = pulls(Duration.ofMillis(1), Duration.ofMillis(2), Duration.ofMillis(20));
         answer.set(Optional.of(busy));
         answers.release(100_000);
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> pulls.pull(access("ann"), told::add))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> pulls.pull(access("ann"), told::add))
                 .withMessage("registry r is busy").extracting(ContainerRuntimeException::kind).isEqualTo(Kind.REGISTRY);
         assertThat(asked).hasValueGreaterThan(1);
     }

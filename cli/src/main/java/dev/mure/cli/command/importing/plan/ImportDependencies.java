@@ -80,8 +80,9 @@ public final class ImportDependencies {
             if (existing == null && plannedConfigs.add(config.getName())) {
                 missing.add(config.toBuilder().setKind(FileKind.FILE_KIND_CONFIG).build());
             } else if (existing != null && !existing.equals(config.getData())) {
-                findings.addRisk("config " + config.getName() + " is in Mure already, with other content: mure config rm "
-                        + config.getName());
+                findings.addRisk(
+                        "config " + config.getName() + " is in Mure already, with other content: mure config rm "
+                                + config.getName());
             }
         }
         return missing;
@@ -93,7 +94,8 @@ public final class ImportDependencies {
             if (mure.secrets().contains(secret.getName())) {
                 findings.addNote("secret " + secret.getName() + ": the one in Mure is used");
             } else {
-                findings.addError("secret " + secret.getName() + " can't be read from the swarm: " + createCommand(secret));
+                findings.addError(
+                        "secret " + secret.getName() + " can't be read from the swarm: " + createCommand(secret));
             }
         }
     }
@@ -109,7 +111,8 @@ public final class ImportDependencies {
         return command.append(secret.getName()).append(" FILE").toString();
     }
 
-    private static List<CreateFileRequest> referencedFiles(List<SwarmService> services, Map<String, CreateFileRequest> files,
+    private static List<CreateFileRequest> referencedFiles(List<SwarmService> services,
+            Map<String, CreateFileRequest> files,
             Function<ContainerSpec, Stream<String>> names) {
         return services.stream().map(service -> service.spec().getTask().getContainer()).flatMap(names).distinct()
                 .flatMap(name -> Stream.ofNullable(files.get(name))).toList();

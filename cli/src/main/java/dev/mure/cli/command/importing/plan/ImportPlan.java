@@ -37,9 +37,12 @@ public final class ImportPlan {
         this.dependencies = new ImportDependencies(swarm, mure, findings);
         List<String> skipReasons = new ArrayList<>();
         // Groups in progress go first, because their services are down.
-        MigrationGroups.of(swarm, requested, findings).stream().sorted(Comparator.comparing(group -> !isInProgress(group)))
+        MigrationGroups.of(swarm, requested, findings).stream()
+                .sorted(Comparator.comparing(group -> !isInProgress(group)))
                 .forEach(group -> {
-                    List<String> reasons = isInProgress(group) ? List.of() : new UnsupportedServices(swarm, nodeMapping).reasons(group);
+                    List<String> reasons = isInProgress(group)
+                            ? List.of()
+                            : new UnsupportedServices(swarm, nodeMapping).reasons(group);
                     if (reasons.isEmpty()) {
                         planGroup(group);
                     }
@@ -47,7 +50,8 @@ public final class ImportPlan {
                     reasons.forEach(reason -> skipReasons.add(reason + "; staying in the swarm: " + names));
                 });
         swarm.unreadable().stream()
-                .filter(service -> requested.isEmpty() || requested.stream().anyMatch(name -> MigrationGroups.matchesName(service, name)))
+                .filter(service -> requested.isEmpty()
+                        || requested.stream().anyMatch(name -> MigrationGroups.matchesName(service, name)))
                 .forEach(service -> skipReasons.add(UnsupportedServices.reason(service) + "; it stays in the swarm"));
         // Skipped services block a run only if services were requested by name, or if nothing else is left to move.
         skipReasons.forEach(requested.isEmpty() && !steps.isEmpty() ? findings::addNote : findings::addError);
@@ -88,8 +92,10 @@ public final class ImportPlan {
             if (mure.isInPhase(service, Arrival.Phase.DONE)) {
                 checkImported(service);
             } else if (existing.isPresent() && inProgress) {
-                List<String> nodes = existing.get().getArrival().getNodeIdsList().stream().map(nodeMapping::swarmId).toList();
-                moves.add(new ServiceMove(service, nodes, nodeMapping.names(nodes), nodes.isEmpty() && inspector.isFinished()));
+                List<String> nodes =
+                        existing.get().getArrival().getNodeIdsList().stream().map(nodeMapping::swarmId).toList();
+                moves.add(new ServiceMove(service, nodes, nodeMapping.names(nodes),
+                        nodes.isEmpty() && inspector.isFinished()));
             } else if (service.isParked()) {
                 findings.addNote(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
                         + swarm.rollbackCommand(service));
@@ -102,7 +108,8 @@ public final class ImportPlan {
         if (!moves.isEmpty()) {
             List<SwarmService> services = ServiceMove.services(newMoves);
             dependencies.checkSecrets(services);
-            steps.add(new ImportStep(moves, inProgress, dependencies.networksToCreate(services), dependencies.configsToCreate(services),
+            steps.add(new ImportStep(moves, inProgress, dependencies.networksToCreate(services),
+                    dependencies.configsToCreate(services),
                     newMoves.stream().map(new ServiceTranslator(swarm, nodeMapping, findings)::translate).toList()));
         }
     }

@@ -26,12 +26,14 @@ final class MigrationGroups {
         for (String name : requested) {
             if (swarm.services().stream().noneMatch(service -> matchesName(service, name))
                     && swarm.unreadable().stream().noneMatch(service -> matchesName(service, name))) {
-                findings.addError("the swarm has no service or stack " + name + ": " + swarm.dockerCommand("service ls"));
+                findings.addError(
+                        "the swarm has no service or stack " + name + ": " + swarm.dockerCommand("service ls"));
             }
         }
         return allGroups(swarm).stream()
                 .filter(group -> requested.isEmpty()
-                        || group.stream().anyMatch(service -> requested.stream().anyMatch(name -> matchesName(service, name))))
+                        || group.stream()
+                                .anyMatch(service -> requested.stream().anyMatch(name -> matchesName(service, name))))
                 .toList();
     }
 
@@ -57,7 +59,8 @@ final class MigrationGroups {
             List<SwarmService> group = new ArrayList<>(List.of(ungrouped.removeFirst()));
             for (int i = 0; i < group.size(); i++) {
                 for (SwarmNetwork network : swarm.overlaysOf(List.of(group.get(i)))) {
-                    unvisited.getOrDefault(network.name(), List.of()).stream().filter(ungrouped::remove).forEach(group::add);
+                    unvisited.getOrDefault(network.name(), List.of()).stream().filter(ungrouped::remove)
+                            .forEach(group::add);
                     unvisited.remove(network.name());
                 }
             }

@@ -33,7 +33,8 @@ final class NodeMapping {
         for (Node node : mure.nodes()) {
             byId.put(node.getId(), node);
             // A host that rejoined has left a stale node that is down; prefer the ready node.
-            bySwarmId.merge(node.getDescription().getSwarmNodeId(), node, (first, second) -> isReady(first) ? first : second);
+            bySwarmId.merge(node.getDescription().getSwarmNodeId(), node,
+                    (first, second) -> isReady(first) ? first : second);
         }
         bySwarmId.remove("");
     }
@@ -87,7 +88,8 @@ final class NodeMapping {
             if (mureNode.isEmpty() && used.contains(node.id())) {
                 findings.addError(subject + " has tasks, and no agent of this version of Mure" + joinHint);
             } else if (mureNode.isEmpty() && node.ready()) {
-                findings.addRisk(subject + " has no agent of Mure, so published ports will not answer there" + joinHint);
+                findings.addRisk(
+                        subject + " has no agent of Mure, so published ports will not answer there" + joinHint);
             } else if (!active && used.contains(node.id())) {
                 findings.addError(
                         subject + " has tasks, and takes none in Mure: mure node update --availability active "
@@ -110,12 +112,14 @@ final class NodeMapping {
 
     private static UpdateNodeRequest labelUpdates(SwarmNode node, Node mureNode, PlanFindings findings) {
         List<Label> desired = new ArrayList<>(node.labels());
-        node.engineLabels().forEach(label -> desired.add(label.toBuilder().setKey(ENGINE_LABEL_PREFIX + label.getKey()).build()));
+        node.engineLabels()
+                .forEach(label -> desired.add(label.toBuilder().setKey(ENGINE_LABEL_PREFIX + label.getKey()).build()));
         UpdateNodeRequest.Builder update = UpdateNodeRequest.newBuilder().setNode(mureNode.getId());
         for (Label label : desired) {
             if (mureNode.getLabelsList().stream().noneMatch(existing -> existing.getKey().equals(label.getKey()))) {
                 update.addAddLabels(label);
-                findings.addNote("node " + mureNode.getName() + " gets the label " + label.getKey() + "=" + label.getValue());
+                findings.addNote(
+                        "node " + mureNode.getName() + " gets the label " + label.getKey() + "=" + label.getValue());
             } else if (!mureNode.getLabelsList().contains(label)) {
                 findings.addNote("node " + mureNode.getName() + " keeps its label " + label.getKey()
                         + ", which in the swarm is " + label.getValue());

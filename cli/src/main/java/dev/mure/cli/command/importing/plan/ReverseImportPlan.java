@@ -37,7 +37,8 @@ public final class ReverseImportPlan {
 
     /** Returns the names of the services in the requested groups whose rollback has started but not finished. */
     public static List<String> unfinishedRollbacks(SwarmInventory swarm, List<String> requested) {
-        return MigrationGroups.of(swarm, requested, new PlanFindings()).stream().flatMap(List::stream).filter(SwarmService::isReturning)
+        return MigrationGroups.of(swarm, requested, new PlanFindings()).stream().flatMap(List::stream)
+                .filter(SwarmService::isReturning)
                 .map(SwarmService::name).toList();
     }
 
@@ -64,12 +65,14 @@ public final class ReverseImportPlan {
     private void check(SwarmService service, ImportView imported, List<String> nodes) {
         String subject = service.name() + ": ";
         if (imported.getUpdated()) {
-            findings.addRisk(subject + "was updated in Mure, and the swarm would run what it ran before on today's data");
+            findings.addRisk(
+                    subject + "was updated in Mure, and the swarm would run what it ran before on today's data");
         }
         boolean pinned = service.spec().hasReplicated() && swarm.isBoundToNodes(service);
         int replicas = service.spec().getReplicated().getReplicas();
         if (pinned && nodes.size() > replicas) {
-            findings.addRisk(subject + "has " + nodes.size() + " replicas in Mure, and the swarm would run " + replicas);
+            findings.addRisk(
+                    subject + "has " + nodes.size() + " replicas in Mure, and the swarm would run " + replicas);
         }
         PlacementRestorer.slotPlacementRisk(service, nodes).ifPresent(findings::addRisk);
         for (String node : nodes) {
@@ -77,7 +80,8 @@ public final class ReverseImportPlan {
                 findings.addError("node " + nodeMapping.name(node)
                         + " is down in Mure, so its tasks can't be stopped: start its agent");
             }
-            if (pinned && nodeMapping.swarmNode(node).filter(swarmNode -> swarmNode.ready() && swarmNode.isActive()).isEmpty()) {
+            if (pinned && nodeMapping.swarmNode(node).filter(swarmNode -> swarmNode.ready() && swarmNode.isActive())
+                    .isEmpty()) {
                 findings.addError(subject + "has to stay on " + nodeMapping.name(node)
                         + ", which takes no tasks of the swarm: " + swarm.dockerCommand("node ls"));
             }

@@ -62,7 +62,8 @@ final class ServiceTranslator {
             placement.setConstraints(i, translateConstraint(service, placement.getConstraints(i)));
         }
         for (PlacementPreference.Builder preference : placement.getPreferencesBuilderList()) {
-            preference.getSpreadBuilder().setSpreadDescriptor(translateKey(preference.getSpread().getSpreadDescriptor()));
+            preference.getSpreadBuilder()
+                    .setSpreadDescriptor(translateKey(preference.getSpread().getSpreadDescriptor()));
         }
     }
 
@@ -81,7 +82,8 @@ final class ServiceTranslator {
             return text;
         }
         String translated = key + parts.group(2) + value;
-        findings.addNote(service + ": the constraint " + text + " becomes " + translated + "; write that in your files too");
+        findings.addNote(
+                service + ": the constraint " + text + " becomes " + translated + "; write that in your files too");
         return translated;
     }
 

@@ -42,7 +42,8 @@ public record SwarmInventory(String address, List<SwarmNode> nodes, List<SwarmSe
 
     /** Returns the overlay networks that any of the given services is attached to. */
     public List<SwarmNetwork> overlaysOf(List<SwarmService> members) {
-        return members.stream().flatMap(service -> networksOf(service).stream()).filter(SwarmNetwork::isOverlay).distinct()
+        return members.stream().flatMap(service -> networksOf(service).stream()).filter(SwarmNetwork::isOverlay)
+                .distinct()
                 .toList();
     }
 

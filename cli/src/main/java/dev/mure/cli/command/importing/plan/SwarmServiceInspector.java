@@ -41,18 +41,21 @@ final class SwarmServiceInspector {
             return Optional.empty();
         }
         if (finished && (spec.hasGlobal() || spec.hasGlobalJob())) {
-            findings.addNote(withServiceName("has done its work on each node and stays behind, since Mure would run it again"));
+            findings.addNote(
+                    withServiceName("has done its work on each node and stays behind, since Mure would run it again"));
             return Optional.empty();
         }
         if (finished) {
-            findings.addNote(withServiceName("has done its work, and comes with 0 replicas; to run it again: mure service scale "
-                    + service.name() + "=1"));
+            findings.addNote(
+                    withServiceName("has done its work, and comes with 0 replicas; to run it again: mure service scale "
+                            + service.name() + "=1"));
         } else {
             checkTasks();
         }
         List<String> nodes = running.stream().map(SwarmTask::nodeId).toList();
         service.unknownFields()
-                .forEach(field -> findings.addRisk(withServiceName("Mure does not have " + field + ", and would run it without")));
+                .forEach(field -> findings
+                        .addRisk(withServiceName("Mure does not have " + field + ", and would run it without")));
         spec.getTask().getContainer().getMountsList().forEach(mount -> checkMount(mount, nodes));
         return Optional.of(new ServiceMove(service, nodes, nodeMapping.names(nodes), finished));
     }
@@ -84,8 +87,9 @@ final class SwarmServiceInspector {
             findings.addError(withServiceName("its update in the swarm is not over: let it end, or "
                     + swarm.dockerCommand("service rollback " + service.name())));
         } else if (running.size() != desired) {
-            findings.addError(withServiceName(running.size() + " of " + desired + " tasks run in the swarm; mend that first: "
-                    + swarm.dockerCommand("service ps --no-trunc " + service.name())));
+            findings.addError(
+                    withServiceName(running.size() + " of " + desired + " tasks run in the swarm; mend that first: "
+                            + swarm.dockerCommand("service ps --no-trunc " + service.name())));
         }
         for (SwarmTask task : tasks) {
             if (task.isAlive() && nodeMapping.swarmNode(task.nodeId()).filter(SwarmNode::ready).isEmpty()) {
@@ -110,7 +114,8 @@ final class SwarmServiceInspector {
             }
         } else if (source.endsWith("/docker.sock")) {
             findings.addNote(
-                    withServiceName("at " + source + " it will see the services of Mure, and no longer those of the swarm"));
+                    withServiceName(
+                            "at " + source + " it will see the services of Mure, and no longer those of the swarm"));
         }
         if (TaskTemplate.isTemplated(source)) {
             checkTemplate(source, nodes);
@@ -124,7 +129,8 @@ final class SwarmServiceInspector {
                 .anyMatch(node -> !nodeMapping.name(node.id()).equals(node.hostname()));
         if (source.contains(".Node.ID") || source.contains(".Service.ID") || (bySlot && renumbered)
                 || (source.contains(".Node.Hostname") && renamed)) {
-            findings.addRisk(withServiceName(source + " is filled in otherwise in Mure, so tasks would not find their data"));
+            findings.addRisk(
+                    withServiceName(source + " is filled in otherwise in Mure, so tasks would not find their data"));
         }
         PlacementRestorer.slotPlacementRisk(service, nodes).ifPresent(findings::addRisk);
     }

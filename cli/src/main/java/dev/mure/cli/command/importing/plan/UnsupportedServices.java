@@ -25,8 +25,9 @@ record UnsupportedServices(SwarmInventory swarm, NodeMapping nodeMapping) {
         List<SwarmNetwork> overlays = swarm.overlaysOf(group);
         for (UnreadableService unreadable : swarm.unreadable()) {
             unreadable.networks().stream().map(swarm::network).filter(overlays::contains).findFirst()
-                    .ifPresent(network -> reasons.add("network " + network.name() + " is shared with " + unreadable.name()
-                            + ", whose spec Mure cannot read: " + unreadable.reason()));
+                    .ifPresent(
+                            network -> reasons.add("network " + network.name() + " is shared with " + unreadable.name()
+                                    + ", whose spec Mure cannot read: " + unreadable.reason()));
         }
         for (SwarmService service : group) {
             if (!service.isParked()) {
@@ -42,7 +43,8 @@ record UnsupportedServices(SwarmInventory swarm, NodeMapping nodeMapping) {
     private Optional<String> validationError(SwarmService service) {
         ServiceMove move = new ServiceMove(service, List.of(), "", false);
         try {
-            SpecValidation.check(new ServiceTranslator(swarm, nodeMapping, new PlanFindings()).translate(move).getSpec());
+            SpecValidation
+                    .check(new ServiceTranslator(swarm, nodeMapping, new PlanFindings()).translate(move).getSpec());
             return Optional.empty();
         } catch (InvalidSpecException e) {
             return Optional.of(service.name() + ": " + e.getMessage());

@@ -2,9 +2,9 @@ package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.command.lab.fault.Expectation;
 import dev.mure.cli.command.lab.fault.FaultAction;
+import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
-import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.lab.LabFailure;
@@ -44,7 +44,8 @@ final class FaultInjector {
     synchronized LabResponse status() {
         boolean writable = writeProbe.write();
         LeaderProbe.View view = leaderProbe.probe(conditions());
-        return LabReport.status(conditions(), new LabSnapshot(view.leader(), view.statuses(), writable, writeProbe.writes()),
+        return LabReport.status(conditions(),
+                new LabSnapshot(view.leader(), view.statuses(), writable, writeProbe.writes()),
                 Instant.now());
     }
 
@@ -71,7 +72,8 @@ final class FaultInjector {
         check(fault);
         List<LabNode> targets = resolve(fault.nodes());
         List<LabNode> others = resolve(fault.others());
-        if (fault.kind() == FaultAction.Kind.CLOCK || conditions().stream().anyMatch(node -> !node.clockOffset().isZero())) {
+        if (fault.kind() == FaultAction.Kind.CLOCK
+                || conditions().stream().anyMatch(node -> !node.clockOffset().isZero())) {
             // Probe now, while the leader still has the clock with which it recorded its election.
             var _ = leaderProbe.probe(conditions());
         }
@@ -85,7 +87,10 @@ final class FaultInjector {
             case CLOCK -> applyToEach(targets, node -> node.setClock(fault.time()),
                     "Set the clock of %s to " + LabReport.formatOffset(fault.time()) + ".");
             case CUT ->
-                    cut(targets, others.isEmpty() ? nodes.stream().filter(node -> !targets.contains(node)).toList() : others);
+                    cut(targets,
+                            others.isEmpty()
+                                    ? nodes.stream().filter(node -> !targets.contains(node)).toList()
+                                    : others);
             case HEAL -> heal();
             case RESTART -> restart(targets.isEmpty() ? deadNodes() : targets);
         };
@@ -100,7 +105,8 @@ final class FaultInjector {
 
     private LabResponse applyToEach(List<LabNode> targets, Consumer<LabNode> action, String messageFormat) {
         targets.forEach(action);
-        return LabReport.faultApplied(messageFormat.formatted(String.join(",", names(targets))), names(targets), conditions());
+        return LabReport.faultApplied(messageFormat.formatted(String.join(",", names(targets))), names(targets),
+                conditions());
     }
 
     private LabResponse cut(List<LabNode> targets, List<LabNode> others) {
@@ -157,7 +163,8 @@ final class FaultInjector {
         if (Expectation.candidates(conditions()).isEmpty()) {
             throw rejection("nobody can lead now: name a node, or see 'mure lab status'");
         }
-        return Polling.untilPresent("a leader", ELECTION_TIMEOUT, () -> leaderProbe.probe(conditions()).leader()).name();
+        return Polling.untilPresent("a leader", ELECTION_TIMEOUT, () -> leaderProbe.probe(conditions()).leader())
+                .name();
     }
 
     private static boolean isRole(String selector) {

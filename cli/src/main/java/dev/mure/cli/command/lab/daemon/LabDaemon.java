@@ -76,7 +76,8 @@ public final class LabDaemon {
                     throw new CommandException(ExitCode.INTERRUPTED, "interrupted");
                 }
                 directory.leaveFiles();
-                throw new CommandException(ExitCode.FAILURE, LabFailure.line(e) + "; see the logs in " + directory.path());
+                throw new CommandException(ExitCode.FAILURE,
+                        LabFailure.line(e) + "; see the logs in " + directory.path());
             }
         }
     }

@@ -64,7 +64,8 @@ final class LabNode {
         paused = true;
         int pauseNumber = ++pauseCount;
         if (!duration.isZero()) {
-            CompletableFuture.delayedExecutor(duration.toNanos(), TimeUnit.NANOSECONDS).execute(() -> resume(pauseNumber));
+            CompletableFuture.delayedExecutor(duration.toNanos(), TimeUnit.NANOSECONDS)
+                    .execute(() -> resume(pauseNumber));
         }
     }
 

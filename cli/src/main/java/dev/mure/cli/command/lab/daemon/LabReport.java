@@ -1,15 +1,15 @@
 package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.command.lab.fault.Expectation;
-import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.LabSnapshot;
+import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureProcess;
-import dev.mure.node.template.TemplateObject;
 import dev.mure.node.template.GoDuration;
 import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.node.template.TemplateObject;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -39,7 +39,8 @@ public final class LabReport {
                     export MURE_HOST=%s
                 """.formatted(String.join(",", nodes), String.join(",", cluster.endpoints()), certificate, logs,
                         cluster.hosts()),
-                new TemplateObject().put("nodes", nodes).put("endpoints", cluster.endpoints()).put("certificate", certificate)
+                new TemplateObject().put("nodes", nodes).put("endpoints", cluster.endpoints())
+                        .put("certificate", certificate)
                         .put("host", cluster.hosts()).put("logs", logs)
                         .put("images", cluster.folder().resolve("images").toString())
                         .put("pid", ProcessHandle.current().pid()));
@@ -63,14 +64,18 @@ public final class LabReport {
 
     static LabResponse status(List<NodeCondition> nodes, LabSnapshot snapshot, Instant now) {
         Table table = new Table().row("NODE", "PROCESS", "SHOWN AS", "FAULTS");
-        nodes.forEach(node -> table.row(node.name(), lowerCaseName(node.runState()), reportedStatus(node, snapshot), formatFaults(node)));
+        nodes.forEach(node -> table.row(node.name(), lowerCaseName(node.runState()), reportedStatus(node, snapshot),
+                formatFaults(node)));
         Table expectationTable = new Table().row("SEEN", "EXPECTED");
         List<Expectation> expected = Expectation.of(nodes);
         expected.forEach(item -> expectationTable.row(item.condition().test(snapshot) ? "yes" : "no", item.text()));
-        String unmetExpectation = expected.stream().filter(item -> !item.condition().test(snapshot)).map(Expectation::text).findFirst()
-                .orElse("");
+        String unmetExpectation =
+                expected.stream().filter(item -> !item.condition().test(snapshot)).map(Expectation::text).findFirst()
+                        .orElse("");
         return new LabResponse(summary(snapshot, now) + "\n" + table.print() + "\n" + expectationTable.print(),
-                JsonTreeWriter.compact(document(nodes, snapshot, expected).put("asExpected", unmetExpectation.isEmpty())) + "\n", unmetExpectation);
+                JsonTreeWriter.compact(
+                        document(nodes, snapshot, expected).put("asExpected", unmetExpectation.isEmpty())) + "\n",
+                unmetExpectation);
     }
 
     private static String summary(LabSnapshot snapshot, Instant now) {
@@ -83,7 +88,8 @@ public final class LabReport {
                 + GoDuration.format(writes.longestWait().truncatedTo(ChronoUnit.MILLIS)) + "\n";
     }
 
-    private static TemplateObject document(List<NodeCondition> nodes, LabSnapshot snapshot, List<Expectation> expected) {
+    private static TemplateObject document(List<NodeCondition> nodes, LabSnapshot snapshot,
+            List<Expectation> expected) {
         return new TemplateObject()
                 .put("leader", snapshot.leader().map(leader -> new TemplateObject().put("name", leader.name())
                         .put("term", leader.term()).put("since", leader.since().toString())).orElse(null))
@@ -93,17 +99,22 @@ public final class LabReport {
                                 .put("longestWaitMillis", snapshot.writes().longestWait().toMillis()))
                 .put("nodes",
                         nodes.stream()
-                                .map(node -> new TemplateObject().put("name", node.name()).put("process", lowerCaseName(node.runState()))
-                                        .put("shownAs", reportedStatus(node, snapshot)).put("cutFrom", List.copyOf(node.cutFrom()))
-                                        .put("clockSeconds", node.clockOffset().toSeconds()).put("diskFull", node.diskFull()))
+                                .map(node -> new TemplateObject().put("name", node.name())
+                                        .put("process", lowerCaseName(node.runState()))
+                                        .put("shownAs", reportedStatus(node, snapshot))
+                                        .put("cutFrom", List.copyOf(node.cutFrom()))
+                                        .put("clockSeconds", node.clockOffset().toSeconds())
+                                        .put("diskFull", node.diskFull()))
                                 .toList())
                 .put("expected", expected.stream()
-                        .map(item -> new TemplateObject().put("text", item.text()).put("seen", item.condition().test(snapshot)))
+                        .map(item -> new TemplateObject().put("text", item.text()).put("seen",
+                                item.condition().test(snapshot)))
                         .toList());
     }
 
     private static String reportedStatus(NodeCondition node, LabSnapshot snapshot) {
-        return Optional.ofNullable(snapshot.statuses().get(node.name())).map(LabReport::lowerCaseName).orElse("unknown");
+        return Optional.ofNullable(snapshot.statuses().get(node.name())).map(LabReport::lowerCaseName)
+                .orElse("unknown");
     }
 
     private static String formatFaults(NodeCondition node) {

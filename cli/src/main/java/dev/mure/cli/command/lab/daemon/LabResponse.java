@@ -1,7 +1,7 @@
 package dev.mure.cli.command.lab.daemon;
 
-import dev.mure.node.template.TemplateObject;
 import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.node.template.TemplateObject;
 
 /**
  * A lab's response to a request, as human-readable text and as JSON.

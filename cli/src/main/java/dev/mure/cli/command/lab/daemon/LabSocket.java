@@ -65,7 +65,8 @@ public record LabSocket(Path directory) {
     private boolean isOwnedByCurrentUser() throws IOException {
         try {
             return Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)
-                    && Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(Path.of("/proc/self")));
+                    && Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS)
+                            .equals(Files.getOwner(Path.of("/proc/self")));
         } catch (NoSuchFileException e) {
             return false;
         }

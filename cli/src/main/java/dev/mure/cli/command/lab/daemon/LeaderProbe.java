@@ -1,10 +1,10 @@
 package dev.mure.cli.command.lab.daemon;
 
-import dev.mure.cli.command.lab.fault.NodeCondition;
-import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.command.lab.fault.LabSnapshot.Leader;
 import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
+import dev.mure.cli.command.lab.fault.NodeCondition;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.control.ControlException;
 import dev.mure.lab.control.ManagerDoor;
@@ -56,7 +56,8 @@ final class LeaderProbe {
             }
             // A linearizable read, which needs a quorum.
             List<NodeView> nodes =
-                    api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), CALL_TIMEOUT)
+                    api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(),
+                            CALL_TIMEOUT)
                             .getNodesList();
             if (nodes.stream().noneMatch(node -> node.getSelf() && node.getLeader())) {
                 return Optional.empty();

@@ -2,8 +2,8 @@ package dev.mure.cli.command.lab.daemon;
 
 import com.google.protobuf.ByteString;
 import dev.mure.cli.command.lab.fault.Expectation;
-import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.LabSnapshot;
+import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.WriteLedger;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.lab.LocalCluster;
@@ -139,9 +139,11 @@ final class WriteProbe {
 
     private void incrementCounter(ManagerDoor api) throws IOException {
         String first = cluster.managers().getFirst().name();
-        Node node = api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), CALL_TIMEOUT)
-                .getNodesList().stream().map(NodeView::getNode).filter(candidate -> candidate.getName().equals(first)).findFirst()
-                .orElseThrow(() -> new IOException(first + " was removed"));
+        Node node =
+                api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), CALL_TIMEOUT)
+                        .getNodesList().stream().map(NodeView::getNode)
+                        .filter(candidate -> candidate.getName().equals(first)).findFirst()
+                        .orElseThrow(() -> new IOException(first + " was removed"));
         long value = node.getLabelsList().stream()
                 .filter(label -> label.getKey().equals(LABEL) && label.getValue().matches("[0-9]{1,18}"))
                 .mapToLong(label -> Long.parseLong(label.getValue())).sum();

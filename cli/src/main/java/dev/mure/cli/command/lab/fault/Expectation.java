@@ -1,7 +1,7 @@
 package dev.mure.cli.command.lab.fault;
 
-import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -53,7 +53,8 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
     /** Returns the managers that can reach a quorum, and so can become leader. */
     public static List<NodeCondition> candidates(List<NodeCondition> nodes) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
-        return managers.stream().filter(manager -> managers.stream().filter(manager::canReach).count() >= quorum(managers))
+        return managers.stream()
+                .filter(manager -> managers.stream().filter(manager::canReach).count() >= quorum(managers))
                 .toList();
     }
 
@@ -61,7 +62,8 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
     public static boolean writesToFullDisk(NodeCondition node, List<NodeCondition> nodes) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
         long reachable = managers.stream()
-                .filter(other -> other.runState() == RunState.RUNNING && !node.cutFrom().contains(other.name())).count();
+                .filter(other -> other.runState() == RunState.RUNNING && !node.cutFrom().contains(other.name()))
+                .count();
         return node.diskFull() && node.runState() == RunState.RUNNING && reachable >= quorum(managers);
     }
 

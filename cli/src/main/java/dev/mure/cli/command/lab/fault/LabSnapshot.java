@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param statuses the status that the leader reports for each node, by node name
  * @param writable true if a write was just acknowledged
  */
-public record LabSnapshot(Optional<Leader> leader, Map<String, ReportedStatus> statuses, boolean writable, Writes writes) {
+public record LabSnapshot(Optional<Leader> leader, Map<String, ReportedStatus> statuses, boolean writable,
+        Writes writes) {
     /** The current leader, with its term and the time of its election. */
     public record Leader(String name, long term, Instant since) {}
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.InvalidFieldException;
+import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.docker.swarm.SwarmNode;
 import dev.mure.docker.swarm.SwarmService;
@@ -123,7 +123,8 @@ final class ImportFixture {
 
     /** Gives the service a port that Mure cannot read. */
     ImportFixture unreadable() throws InvalidFieldException {
-        JsonObjectReader json = new JsonObjectReader(set("Spec.EndpointSpec.Ports", "[{Protocol: sctp, TargetPort: 1}]").json());
+        JsonObjectReader json =
+                new JsonObjectReader(set("Spec.EndpointSpec.Ports", "[{Protocol: sctp, TargetPort: 1}]").json());
         unreadable.add(UnreadableService.of(json,
                 catchThrowableOfType(InvalidFieldException.class, () -> new SwarmService(json))));
         services.remove(name);
@@ -147,7 +148,8 @@ final class ImportFixture {
     }
 
     SwarmInventory swarm() {
-        return new SwarmInventory("unix:///e.sock", swarmNodes, services.values().stream().map(ImportFixture::read).toList(),
+        return new SwarmInventory("unix:///e.sock", swarmNodes,
+                services.values().stream().map(ImportFixture::read).toList(),
                 tasks, networks, files, files, unreadable);
     }
 

@@ -37,7 +37,8 @@ class ReverseImportPlanTest {
         assertThat(plan().steps().getFirst().getFirst().nodeIds()).containsExactly("s3");
         assertThat(plan().findings().blockers(false)).isEmpty();
         assertThat(ReverseImportPlan.unfinishedRollbacks(sides.swarm(), List.of())).isEmpty();
-        assertThat(ReverseImportPlan.unfinishedRollbacks(sides.parked(true, "s3").swarm(), List.of())).containsExactly("db");
+        assertThat(ReverseImportPlan.unfinishedRollbacks(sides.parked(true, "s3").swarm(), List.of()))
+                .containsExactly("db");
     }
 
     @Test
@@ -88,7 +89,8 @@ class ReverseImportPlanTest {
                 "Placement":{"Constraints":["node.role==worker"]},"Nodes":"s3,s1","Returning":true}'}""").service();
         assertThat(parked.isReturning()).isTrue();
         assertThat(parked.nodeIds()).containsExactly("s3", "s1");
-        assertThat(parked.restoredSpec()).contains("\"Replicas\":2", "8080", "node.role==worker").doesNotContain("mure");
+        assertThat(parked.restoredSpec()).contains("\"Replicas\":2", "8080", "node.role==worker")
+                .doesNotContain("mure");
     }
 
     @Test

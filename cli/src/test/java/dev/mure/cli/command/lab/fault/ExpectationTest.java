@@ -2,8 +2,8 @@ package dev.mure.cli.command.lab.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
+import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -51,7 +51,8 @@ class ExpectationTest {
     @Test
     void aFullDiskEndsOnlyAManagerThatGetsEntries() {
         NodeCondition full = new NodeCondition("m1", true, RunState.RUNNING, Set.of(), Duration.ZERO, true);
-        NodeCondition alsoCutOff = new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
+        NodeCondition alsoCutOff =
+                new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
 
         assertThat(unseen(List.of(full, node("m2"), node("m3")), "m2"))
                 .containsExactly("m1 ends as soon as its log has to grow");
@@ -73,7 +74,8 @@ class ExpectationTest {
     private List<String> unseen(List<NodeCondition> nodes, String leader) {
         LabSnapshot sight = new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
                 tally.writes(Duration.ZERO));
-        return Expectation.of(nodes).stream().filter(one -> !one.condition().test(sight)).map(Expectation::text).toList();
+        return Expectation.of(nodes).stream().filter(one -> !one.condition().test(sight)).map(Expectation::text)
+                .toList();
     }
 
     private static NodeCondition node(String name, String... cutFrom) {

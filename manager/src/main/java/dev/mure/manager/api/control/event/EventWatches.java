@@ -113,7 +113,8 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
      * Closes the subscription when the client disconnects. A write cannot be relied on to detect that, because days may
      * pass without an event.
      */
-    private static void closeOnDisconnect(BlockingCall<Void, WatchEventsResponse> client, AppliedState.ChangeSubscription changes) {
+    private static void closeOnDisconnect(BlockingCall<Void, WatchEventsResponse> client,
+            AppliedState.ChangeSubscription changes) {
         try {
             Optional<Void> _ = client.read();
         } catch (StatusException e) {
@@ -125,7 +126,8 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
     }
 
     private void send(WatchEventsRequest request, AppliedState.ChangeSubscription changes,
-            BlockingCall<Void, WatchEventsResponse> client) throws RejectedException, StatusException, InterruptedException {
+            BlockingCall<Void, WatchEventsResponse> client)
+            throws RejectedException, StatusException, InterruptedException {
         EventFilter filter = EventFilter.of(request.getFiltersList());
         Instant since = request.hasSince() ? toInstant("since", request.getSince()) : Instant.MIN;
         Instant until = request.hasUntil() ? toInstant("until", request.getUntil()) : Instant.MAX;
@@ -155,7 +157,8 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
                 return;
             }
             Duration remaining = until.equals(Instant.MAX) ? KEEP_ALIVE_INTERVAL : Duration.between(wallTime, until);
-            boolean idle = changes.next(remaining.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? remaining : KEEP_ALIVE_INTERVAL).isEmpty();
+            boolean idle = changes.next(remaining.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? remaining : KEEP_ALIVE_INTERVAL)
+                    .isEmpty();
             if (idle && !closed) {
                 client.write(WatchEventsResponse.newBuilder().setIndex(sentIndex).build());
             }
@@ -230,7 +233,8 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
 
         private static boolean hasIdOrNamePrefix(Event event, String prefix) {
             return event.getId().startsWith(prefix) || event.getAttributesList().stream()
-                    .anyMatch(attribute -> attribute.getKey().equals("name") && attribute.getValue().startsWith(prefix));
+                    .anyMatch(
+                            attribute -> attribute.getKey().equals("name") && attribute.getValue().startsWith(prefix));
         }
 
         /** Docker's label filter matches event attributes. */

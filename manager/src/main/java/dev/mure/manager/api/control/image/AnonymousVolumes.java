@@ -91,8 +91,9 @@ public final class AnonymousVolumes {
 
     private String mountInstruction(String path) {
         // A stack prefixes the names of its volumes with its own name.
-        String prefix = StackLabel.stackOf(spec.getLabelsList()).map(stack -> stack + '_').filter(spec.getName()::startsWith)
-                .orElse("");
+        String prefix =
+                StackLabel.stackOf(spec.getLabelsList()).map(stack -> stack + '_').filter(spec.getName()::startsWith)
+                        .orElse("");
         String name = spec.getName().substring(prefix.length()) + '-'
                 + path.substring(path.lastIndexOf('/') + 1).replaceAll("[^\\w.-]", "-");
         boolean multipleReplicas = spec.getReplicated().getReplicas() > 1;
@@ -101,7 +102,8 @@ public final class AnonymousVolumes {
                     + " under the top-level volumes"
                     + (multipleReplicas ? ", with name: \"" + prefix + name + "-{{.Task.Slot}}\"" : "");
             case CREATE, UPDATE -> "use " + (syntax == Syntax.CREATE ? "--mount " : "--mount-add ") + ShellQuoting
-                    .quote("type=volume,source=" + name + (multipleReplicas ? "-{{.Task.Slot}}" : "") + ",target=" + path);
+                    .quote("type=volume,source=" + name + (multipleReplicas ? "-{{.Task.Slot}}" : "") + ",target="
+                            + path);
         };
     }
 

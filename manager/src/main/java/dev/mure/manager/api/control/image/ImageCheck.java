@@ -54,7 +54,8 @@ public final class ImageCheck {
         ImageName parsed = ImageName.parse(request.task().getContainer().getImage());
         ImageName image = digest.isEmpty() ? parsed : parsed.pinnedTo(digest);
         Optional<Revision> unchanged = request.current()
-                .filter(current -> image.digest().isPresent() && ImageName.isSameImage(pinnedReference(current), image.reference()));
+                .filter(current -> image.digest().isPresent()
+                        && ImageName.isSameImage(pinnedReference(current), image.reference()));
         // For an image that has already run, keep the recorded details and skip the registry: its platform label may
         // even be wrong.
         if (unchanged.filter(current -> current.hasImageDetails() || current.hasStableAt()).isPresent()) {
@@ -75,8 +76,9 @@ public final class ImageCheck {
                             + "' (if it does run there, " + overrideFlag + " skips this check)");
         }
         // A new service may wait for a node of its platform, as in Swarm.
-        boolean platformsChanged = request.current().filter(current -> !current.getTask().getPlacement().getPlatformsList()
-                .equals(placement.getPlatformsList())).isPresent();
+        boolean platformsChanged =
+                request.current().filter(current -> !current.getTask().getPlacement().getPlatformsList()
+                        .equals(placement.getPlatformsList())).isPresent();
         if (platformsChanged && !anyNodeMeets(Platforms.of(placement, List.of()))) {
             throw rejection("the service's Placement.Platforms", placement.getPlatformsList(),
                     "use an image that is built for " + Platforms.formatNodePlatforms(nodes.subList(0, 1)));
@@ -88,9 +90,10 @@ public final class ImageCheck {
     }
 
     private RejectedException rejection(String subject, List<ImagePlatform> platforms, String advice) {
-        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, subject + " is for " + Platforms.format(platforms)
-                + ", but the nodes " + (placement.getConstraintsCount() > 0 ? "that meet the constraints " : "")
-                + "are " + Platforms.formatNodePlatforms(nodes) + "; nothing was changed: " + advice);
+        return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                subject + " is for " + Platforms.format(platforms)
+                        + ", but the nodes " + (placement.getConstraintsCount() > 0 ? "that meet the constraints " : "")
+                        + "are " + Platforms.formatNodePlatforms(nodes) + "; nothing was changed: " + advice);
     }
 
     /**
@@ -103,6 +106,7 @@ public final class ImageCheck {
                 .map(before -> nodes.stream().filter(node -> before.isMetBy(node) && !after.isMetBy(node)).toList())
                 .orElse(List.of());
         return lost.stream().findFirst().flatMap(after::firstUnmetBy)
-                .map(reason -> reason + ": the service stops running on the " + Platforms.formatNodePlatforms(lost) + " nodes");
+                .map(reason -> reason + ": the service stops running on the " + Platforms.formatNodePlatforms(lost)
+                        + " nodes");
     }
 }

@@ -86,7 +86,8 @@ public final class ImageDetailsQuery {
         login.ifPresent(request::setLogin);
         Deadline deadline = Deadline.after(timeout);
         for (Node node : nodes.stream().limit(MAX_ATTEMPTS).toList()) {
-            Optional<ImageDetails> details = deadline.isExpired() ? Optional.empty() : await(queryAsync(node, request.build(), deadline));
+            Optional<ImageDetails> details =
+                    deadline.isExpired() ? Optional.empty() : await(queryAsync(node, request.build(), deadline));
             if (details.isPresent()) {
                 return details;
             }

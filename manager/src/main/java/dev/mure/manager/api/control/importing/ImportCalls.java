@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.importing;
 
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.v1.ControlGrpc;

@@ -5,14 +5,14 @@ import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.api.control.node.UpdateNode;
 import dev.mure.manager.api.control.object.CreateNetwork;
 import dev.mure.manager.api.control.service.CreateService;
-import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ImportService;
-import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.RemoveService;
-import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.api.control.service.RequestLogin;
+import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CreateNetworkResponse;
@@ -56,7 +56,8 @@ final class ImportDryRun {
                 .filter(ImportPhases::isHeld)
                 .ifPresent(held -> attempt(prefix, new RemoveService(held.getId()), _ -> List.of()));
         CreateService creation =
-                new CreateService(ids.next(), service.getSpec(), new RequestLogin(Optional.empty()), ResolvedImage.NONE);
+                new CreateService(ids.next(), service.getSpec(), new RequestLogin(Optional.empty()),
+                        ResolvedImage.NONE);
         attempt(prefix, new ImportService(creation, service.getArrival()), CreateServiceResponse::getWarningsList);
     }
 

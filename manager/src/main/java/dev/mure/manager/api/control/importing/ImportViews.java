@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control.importing;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskProblem;

@@ -48,7 +48,8 @@ public final class LeaveSwarm {
      *
      * @param releaseRequest identifies the manager to release
      */
-    public LeaveSwarm(ReleaseManagerRequest releaseRequest, LeaveActions actions, Decisions decisions, AppliedState state,
+    public LeaveSwarm(ReleaseManagerRequest releaseRequest, LeaveActions actions, Decisions decisions,
+            AppliedState state,
             LeaderClient leader, Quorum quorum) {
         this.releaseRequest = releaseRequest;
         this.actions = actions;
@@ -67,7 +68,8 @@ public final class LeaveSwarm {
         actions.markLeaving();
         if (!actions.isLastVoter()) {
             rejectUnlessForced(actions.reasonToStay().or(quorum::lossReason), force);
-            rejectUnlessForced(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout), force);
+            rejectUnlessForced(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout),
+                    force);
         } else if (!force) {
             throw rejection("You are attempting to leave the swarm on a node that is participating as a manager."
                     + " Removing the last manager erases all current state of the swarm."
@@ -137,7 +139,8 @@ public final class LeaveSwarm {
         while (true) {
             actions.transferLeadership();
             String lastFailure;
-            switch (leader.call(PeerGrpc.getReleaseManagerMethod(), releaseRequest, deadline.remaining(ATTEMPT_TIMEOUT))) {
+            switch (leader.call(PeerGrpc.getReleaseManagerMethod(), releaseRequest,
+                    deadline.remaining(ATTEMPT_TIMEOUT))) {
                 case LeaderClient.Outcome.Succeeded<ReleaseManagerResponse>(ReleaseManagerResponse released) -> {
                     return Optional.empty();
                 }

@@ -24,8 +24,9 @@ record NodePlans(Forecaster forecaster) {
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         DryRun<UpdateNodeResponse> dryRun = forecaster.dryRun(new UpdateNode(update));
         ClusterState state = dryRun.state();
-        NodeForecast forecast = forecaster.simulate(canContinue -> NodeForecast.of(state, dryRun.result().response().getId(),
-                dryRun.result().mutations(), dryRun.nowMillis(), canContinue));
+        NodeForecast forecast =
+                forecaster.simulate(canContinue -> NodeForecast.of(state, dryRun.result().response().getId(),
+                        dryRun.result().mutations(), dryRun.nowMillis(), canContinue));
         PlanNodeUpdateResponse.Builder plan = PlanNodeUpdateResponse.newBuilder()
                 .addAllTasks(forecast.departures()
                         .stream()

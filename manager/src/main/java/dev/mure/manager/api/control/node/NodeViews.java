@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control.node;
 
 import dev.mure.manager.api.common.KnownLeader;
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.service.ServiceQuery;
 import dev.mure.manager.api.forwarding.LeaderClient;
 import dev.mure.manager.api.forwarding.Quorum;
@@ -42,7 +42,8 @@ public final class NodeViews {
         this.quorum = quorum;
     }
 
-    ResultPage<NodeView> list(ClusterState state, ListNodesRequest request) throws RejectedException, InterruptedException {
+    ResultPage<NodeView> list(ClusterState state, ListNodesRequest request)
+            throws RejectedException, InterruptedException {
         String leaderId = leadership.leaderId().orElse("");
         Predicate<String> reachable = reachability(leaderId, request.getConsistency());
         return ResultPage.of(
@@ -80,7 +81,8 @@ public final class NodeViews {
             return id -> quorum.unreachableSince(id).isEmpty();
         }
         var outcome = leader.call(ControlGrpc.getListNodesMethod(),
-                ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(), LEADER_QUERY_TIMEOUT);
+                ListNodesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
+                LEADER_QUERY_TIMEOUT);
         if (outcome instanceof LeaderClient.Outcome.Succeeded<ListNodesResponse>(ListNodesResponse response)) {
             Map<String, Boolean> byId = response.getNodesList()
                     .stream()

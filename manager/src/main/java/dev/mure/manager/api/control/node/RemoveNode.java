@@ -8,8 +8,8 @@ import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.api.control.object.VolumeViews;
 import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.planning.storage.VolumeRecords;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -72,7 +72,8 @@ final class RemoveNode {
         };
     }
 
-    private DecisionResult<RemoveNodeResponse> remove(ClusterState pending, RemoveNodeRequest request) throws RejectedException {
+    private DecisionResult<RemoveNodeResponse> remove(ClusterState pending, RemoveNodeRequest request)
+            throws RejectedException {
         Node node = ObjectLookup.unambiguousNode(pending, request.getNode());
         if (isVoter(node)) {
             throw mustBeDemoted(node);

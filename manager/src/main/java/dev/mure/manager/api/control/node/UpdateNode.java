@@ -4,8 +4,8 @@ import dev.mure.manager.api.common.LabelChange;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CertificateRole;
@@ -29,9 +29,11 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
     public DecisionResult<UpdateNodeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Node node = ObjectLookup.node(pending, request.getNode());
         if (request.getSpecVersion() != 0 && request.getSpecVersion() != node.getSpecVersion()) {
-            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: node " + node.getName()
-                    + " is at version " + node.getSpecVersion() + ", not "
-                    + Long.toUnsignedString(request.getSpecVersion()) + ": read it again and repeat the change");
+            throw new RejectedException(RejectedException.Kind.CONFLICT,
+                    "update out of sequence: node " + node.getName()
+                            + " is at version " + node.getSpecVersion() + ", not "
+                            + Long.toUnsignedString(request.getSpecVersion())
+                            + ": read it again and repeat the change");
         }
         PutNode changed = PutNode.newBuilder()
                 .setId(node.getId())

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.common.RequestChecks;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -43,11 +43,13 @@ public final class CreateFile implements Decision<CreateFileResponse> {
         FileValidation.check(kind, request.getName(), version);
         RequestChecks.requireValid(() -> SpecValidation.checkLabels("labels", request.getLabelsList()));
         if (pending.cluster().isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "this cluster is not initialised yet");
         }
         if (pending.objectNamed(kind, request.getName()).isPresent()) {
-            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, FileReference.kindName(kind) + " " + request.getName()
-                    + " already exists: use another name, or update it");
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
+                    FileReference.kindName(kind) + " " + request.getName()
+                            + " already exists: use another name, or update it");
         }
         NamedObject.Builder object = NamedObject.newBuilder()
                 .setId(id)

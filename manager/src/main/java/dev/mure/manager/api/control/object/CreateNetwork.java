@@ -2,16 +2,16 @@ package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
-import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.planning.network.AllocatedRanges;
 import dev.mure.manager.planning.network.AllocatedRanges.Allocation;
-import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
-import dev.mure.node.SubnetLayout;
 import dev.mure.node.Mtu;
+import dev.mure.node.SubnetLayout;
 import dev.mure.spec.ObjectValidation;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.CreateNetworkRequest;
@@ -58,7 +58,8 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         List<Mutation> mutations = new ArrayList<>();
         if (cluster.getMeshSubnet().isEmpty()) {
             AddressRange mesh =
-                    allocated.with(range, "").freeForMesh().orElseThrow(() -> noFreeRange("by which nodes reach each other"));
+                    allocated.with(range, "").freeForMesh()
+                            .orElseThrow(() -> noFreeRange("by which nodes reach each other"));
             mutations.add(Mutation.newBuilder()
                     .setPutCluster(cluster.toBuilder().setMeshSubnet(mesh.toString()))
                     .build());
@@ -99,7 +100,8 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
                     + noLayoutReason.get() + ": for more, create it again when all nodes run this release");
         }
         return request.getNetwork().getAttachable() && range.prefix() > SubnetLayout.ATTACHABLE_PREFIX
-                ? List.of(network + " carries " + layout.taskAddressIndexes(1, true).count() + " tasks per node only, because few"
+                ? List.of(network + " carries " + layout.taskAddressIndexes(1, true).count()
+                        + " tasks per node only, because few"
                         + " ranges are free: for more, give it a /" + SubnetLayout.ATTACHABLE_PREFIX + " subnet")
                 : List.of();
     }
@@ -135,14 +137,17 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         String subnet = request.getNetwork().getSubnet();
         if (subnet.isEmpty()) {
             Optional<AddressRange> large =
-                    withLayout && request.getNetwork().getAttachable() ? allocated.freeForAttachable() : Optional.empty();
+                    withLayout && request.getNetwork().getAttachable()
+                            ? allocated.freeForAttachable()
+                            : Optional.empty();
             return large.or(allocated::freeForNetwork).orElseThrow(() -> noFreeRange("of 16384 addresses"));
         }
         String network = "network " + request.getName() + ": ";
         AddressRange range = AddressRange.parse(subnet).orElseThrow();
         Optional<Allocation> overlap = allocated.overlapping(range);
         if (overlap.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, network + range + " overlaps " + overlap.get().description());
+            throw new RejectedException(RejectedException.Kind.INVALID,
+                    network + range + " overlaps " + overlap.get().description());
         }
         return range;
     }

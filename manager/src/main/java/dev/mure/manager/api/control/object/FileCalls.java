@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.object;
 
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
@@ -34,12 +34,14 @@ public final class FileCalls implements ControlMethods.MethodGroup {
         methods.write(ControlGrpc.getCreateFileMethod(), request -> new CreateFile(ids.next(), request));
         methods.write(ControlGrpc.getUpdateFileMethod(), request -> new UpdateFile(ids.next(), request));
         methods.write(ControlGrpc.getRemoveFileMethod(), RemoveFile::new);
-        methods.list(ControlGrpc.getListFilesMethod(), (request, state) -> ResultPage.of(requestedFiles(state, request).stream(),
-                file -> PageCursor.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
-                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
+        methods.list(ControlGrpc.getListFilesMethod(),
+                (request, state) -> ResultPage.of(requestedFiles(state, request).stream(),
+                        file -> PageCursor.of(file.getName(), file.getId()), file -> view(file, request.getWithData()),
+                        new ResultPage.PageRequest(request.getPageSize(), request.getPageToken())));
     }
 
-    private static List<NamedObject> requestedFiles(ClusterState state, ListFilesRequest request) throws RejectedException {
+    private static List<NamedObject> requestedFiles(ClusterState state, ListFilesRequest request)
+            throws RejectedException {
         KindCase kind = FileKinds.of(request.getKind());
         if (request.getFilesCount() == 0) {
             return state.objects(kind).stream().filter(file -> !file.getSuperseded()).toList();

@@ -37,7 +37,8 @@ public final class NetworkCalls implements ControlMethods.MethodGroup {
             awaitStoppingTasks(request.getNetwork());
             return new RemoveNetwork(request.getNetwork());
         });
-        methods.list(ControlGrpc.getListNetworksMethod(), (request, snapshot) -> new NetworkViews(snapshot).list(request));
+        methods.list(ControlGrpc.getListNetworksMethod(),
+                (request, snapshot) -> new NetworkViews(snapshot).list(request));
     }
 
     /**

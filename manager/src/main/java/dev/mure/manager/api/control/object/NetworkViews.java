@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.object;
 
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -36,11 +36,13 @@ final class NetworkViews {
                 .stream()
                 .sorted(Comparator.comparing(Service::getName).thenComparing(Service::getId))
                 .forEach(service -> TaskNetworks.of(state, service)
-                        .forEach(network -> servicesByNetwork.computeIfAbsent(network, _ -> new ArrayList<>()).add(service)));
+                        .forEach(network -> servicesByNetwork.computeIfAbsent(network, _ -> new ArrayList<>())
+                                .add(service)));
     }
 
     ResultPage<NetworkView> list(ListNetworksRequest request) throws RejectedException {
-        return ResultPage.of(requestedNetworks(request).stream(), network -> PageCursor.of(network.getName(), network.getId()), this::view,
+        return ResultPage.of(requestedNetworks(request).stream(),
+                network -> PageCursor.of(network.getName(), network.getId()), this::view,
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 

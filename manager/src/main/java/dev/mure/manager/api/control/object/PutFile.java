@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.object;
 
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CreateFileRequest;
@@ -57,7 +57,8 @@ public final class PutFile implements Decision<PutFile.Outcome> {
                     .setData(file.getData())
                     .setTemplateDriver(file.getTemplateDriver())
                     .build();
-            return new DecisionResult<>(new CreateFile(id, creation).decide(pending, nowMillis).mutations(), Optional.empty(),
+            return new DecisionResult<>(new CreateFile(id, creation).decide(pending, nowMillis).mutations(),
+                    Optional.empty(),
                     new Outcome(id, true, Optional.empty()));
         }
         NamedObject previous = existing.get();

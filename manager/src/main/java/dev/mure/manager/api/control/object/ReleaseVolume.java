@@ -2,8 +2,8 @@ package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.planning.storage.SlotRelease;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;

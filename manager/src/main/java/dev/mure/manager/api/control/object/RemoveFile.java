@@ -1,9 +1,8 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.control.ObjectLookup;
-
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -37,9 +36,10 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
                 .sorted()
                 .toList();
         if (!users.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, FileReference.kindName(kind) + " '" + file.getName()
-                    + "' is in use by the following service" + (users.size() == 1 ? "" : "s") + ": "
-                    + String.join(", ", users));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    FileReference.kindName(kind) + " '" + file.getName()
+                            + "' is in use by the following service" + (users.size() == 1 ? "" : "s") + ": "
+                            + String.join(", ", users));
         }
         List<Mutation> mutations = pending.objects(kind)
                 .stream()

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.control.ObjectLookup;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -29,8 +29,9 @@ public record RemoveNetwork(String reference) implements Decision<RemoveNetworkR
         List<String> names =
                 users.stream().filter(service -> !service.getRemoved()).map(Service::getName).sorted().toList();
         if (!names.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, network.getName() + " is used by service"
-                    + (names.size() == 1 ? " " : "s ") + String.join(", ", names));
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    network.getName() + " is used by service"
+                            + (names.size() == 1 ? " " : "s ") + String.join(", ", names));
         }
         Mutation.Builder removal = users.isEmpty()
                 ? Mutation.newBuilder().setRemoveObject(network.getId())

@@ -4,12 +4,12 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.api.common.LabelChange;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.control.ObjectLookup;
-import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.PinnedFiles;
+import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.api.control.service.UpdateService;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -101,9 +101,10 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
 
     private void requireExpectedVersion(KindCase kind, NamedObject current) throws RejectedException {
         if (request.getVersion() != 0 && request.getVersion() != current.getMeta().getVersion()) {
-            throw new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: " + FileReference.kindName(kind) + ' '
-                    + current.getName() + " is at version " + current.getMeta().getVersion() + ", not "
-                    + Long.toUnsignedString(request.getVersion()) + ": read it again and repeat the change");
+            throw new RejectedException(RejectedException.Kind.CONFLICT,
+                    "update out of sequence: " + FileReference.kindName(kind) + ' '
+                            + current.getName() + " is at version " + current.getMeta().getVersion() + ", not "
+                            + Long.toUnsignedString(request.getVersion()) + ": read it again and repeat the change");
         }
     }
 

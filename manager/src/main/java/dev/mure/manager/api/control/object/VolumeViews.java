@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.object;
 
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -31,7 +31,8 @@ public final class VolumeViews {
     static NamedObject find(ClusterState state, String name) throws RejectedException {
         Optional<NamedObject> found = state.objectNamed(NamedObject.KindCase.VOLUME, name);
         if (found.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "no such volume: " + ObjectLookup.formatReference(name));
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                    "no such volume: " + ObjectLookup.formatReference(name));
         }
         return found.get();
     }

@@ -141,7 +141,8 @@ public final class ClusterWatches implements ControlMethods.MethodGroup, AutoClo
         if (due || first) {
             ClusterState state = reads.stale();
             latest = latest.advanceTo(state, reads.nowMillis(),
-                    new Overview.ManagerView(selfId, leadership.leaderId().orElse(""), ManagerObserver.of(quorum, state)));
+                    new Overview.ManagerView(selfId, leadership.leaderId().orElse(""),
+                            ManagerObserver.of(quorum, state)));
         }
         return new Tick(latest, nextRefresh);
     }

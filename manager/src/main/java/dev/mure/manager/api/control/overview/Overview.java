@@ -121,7 +121,8 @@ final class Overview {
             CachedSummary entry = cached != null && sameNodesAndObjects && nextMillis < cached.validUntilMillis
                     && next.hasSameService(state, service.getId()) ? cached : summarize(summaries, service, nextMillis);
             entries.put(service.getId(), entry);
-            entry.byNode.forEach((node, nodeCells) -> cells.computeIfAbsent(node, _ -> new ArrayList<>()).addAll(nodeCells));
+            entry.byNode.forEach(
+                    (node, nodeCells) -> cells.computeIfAbsent(node, _ -> new ArrayList<>()).addAll(nodeCells));
         }
         List<Node> byName = next.nodes().stream().sorted(Comparator.comparing(Node::getName)).toList();
         List<NodeSummary> nextNodes = byName.stream()
@@ -131,9 +132,11 @@ final class Overview {
         ClusterSummary.Builder totals = ClusterSummary.newBuilder()
                 .setId(next.cluster().map(Cluster::getId).orElse(""))
                 .addAllExplanations(explanations.ofCluster())
-                .addAllManagers(byName.stream().filter(Node::hasManager).map(node -> managerSummary(node, managers)).toList())
+                .addAllManagers(
+                        byName.stream().filter(Node::hasManager).map(node -> managerSummary(node, managers)).toList())
                 .setNodesInUse((int) byName.stream()
-                        .filter(node -> node.hasDescription() && !node.getLeaving() && NodeUnavailability.of(node).isEmpty())
+                        .filter(node -> node.hasDescription() && !node.getLeaving()
+                                && NodeUnavailability.of(node).isEmpty())
                         .count());
         return new Overview(next, nextMillis, entries, nextNodes, withTotals(totals, listed(entries), nextNodes));
     }
@@ -142,8 +145,10 @@ final class Overview {
         Map<String, List<Cell>> byNode = new HashMap<>();
         ServiceSummary summary =
                 summaries.of(service, (node, cell) -> byNode.computeIfAbsent(node, _ -> new ArrayList<>(2)).add(cell));
-        boolean converged = summary.getGroup() == Group.GROUP_RUNS && !summary.hasExplanation() && !service.getRemoved();
-        return new CachedSummary(summary, byNode, nowMillis + (converged ? CONVERGED_TTL_MILLIS : UNCONVERGED_TTL_MILLIS));
+        boolean converged =
+                summary.getGroup() == Group.GROUP_RUNS && !summary.hasExplanation() && !service.getRemoved();
+        return new CachedSummary(summary, byNode,
+                nowMillis + (converged ? CONVERGED_TTL_MILLIS : UNCONVERGED_TTL_MILLIS));
     }
 
     private static NodeSummary nodeSummary(Node node, NodeLoad load, List<Cell> cells, List<Explanation> explanations,
@@ -185,7 +190,8 @@ final class Overview {
         List<Group> groups = Stream.of(
                 services.stream().map(ServiceSummary::getGroup),
                 nodes.stream().map(NodeSummary::getGroup),
-                totals.getExplanationsList().stream().map(explanation -> ServiceSummaries.group(explanation, Group.GROUP_RUNS)))
+                totals.getExplanationsList().stream()
+                        .map(explanation -> ServiceSummaries.group(explanation, Group.GROUP_RUNS)))
                 .flatMap(stream -> stream)
                 .toList();
         totals.setBroken((int) groups.stream().filter(Group.GROUP_BROKEN::equals).count())

@@ -30,7 +30,8 @@ final class OverviewChanges {
             first.setCluster(next.cluster());
         }
         first.addAllRemovedNodeIds(
-                changes.add(previous.nodes(), next.nodes(), NodeSummary::getId, WatchClusterResponse.Builder::addNodes));
+                changes.add(previous.nodes(), next.nodes(), NodeSummary::getId,
+                        WatchClusterResponse.Builder::addNodes));
         first.addAllRemovedServiceIds(changes.add(previous.services(), next.services(), ServiceSummary::getId,
                 WatchClusterResponse.Builder::addServices));
         return changes.messages.stream().map(WatchClusterResponse.Builder::build).toList();

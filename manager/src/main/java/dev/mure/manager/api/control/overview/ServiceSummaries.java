@@ -2,9 +2,9 @@ package dev.mure.manager.api.control.overview;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.TaskCells;
@@ -87,7 +87,8 @@ public final class ServiceSummaries {
         boolean inProgress = activeRollout.isPresent() || summary.getCells().getStarting() > 0
         // Waiting is normal for a job, whose runs queue behind each other.
                 || (summary.getCells().getWaiting() > 0 && !service.hasJob());
-        return summary.setGroup(group(summary.getExplanation(), inProgress ? Group.GROUP_ROLLING_OUT : Group.GROUP_RUNS))
+        return summary
+                .setGroup(group(summary.getExplanation(), inProgress ? Group.GROUP_ROLLING_OUT : Group.GROUP_RUNS))
                 .build();
     }
 
@@ -128,7 +129,8 @@ public final class ServiceSummaries {
                 : service.hasGlobal() ? slotCells.size() : service.getReplicated().getReplicas();
         slotCells.addAll(Collections.nCopies(Math.max(0, desired - slotCells.size()), Cell.CELL_WAITING));
         int running = Math.min(desired, runningSlots);
-        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running).setCells(CellCounter.of(slotCells));
+        summary.setDesired(desired).setRunning(running).setExtra(runningTasks - running)
+                .setCells(CellCounter.of(slotCells));
     }
 
     private RolloutSummary rolloutSummary(Service service, Rollout rollout) {

@@ -6,8 +6,8 @@ import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.RolloutControl.Outcome;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
@@ -29,7 +29,8 @@ import java.util.Optional;
 record ControlRollout(ControlRolloutRequest request) implements Decision<ControlRolloutResponse> {
 
     @Override
-    public DecisionResult<ControlRolloutResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<ControlRolloutResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         Service service = ObjectLookup.service(pending, request.getService());
         List<Mutation> mutations = mutationsOf(outcome(pending, service, nowMillis));
         ClusterState after = NextState.of(pending, mutations, nowMillis);
@@ -80,7 +81,8 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
     static List<Mutation> mutationsOf(Outcome outcome) throws RejectedException {
         return switch (outcome) {
             case Outcome.Changed(List<Mutation> mutations) -> mutations;
-            case Outcome.Rejected(String reason) -> throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, reason);
+            case Outcome.Rejected(String reason) ->
+                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, reason);
         };
     }
 }

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.service;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.SentFields;
 import dev.mure.manager.api.control.image.AnonymousVolumes;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
@@ -28,7 +28,8 @@ import java.util.Optional;
  *
  * @param sent present if the request came through the Docker API
  */
-public record CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image, Optional<SentSpec> sent)
+public record CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image,
+        Optional<SentSpec> sent)
         implements
             Decision<CreateServiceResponse> {
 
@@ -41,7 +42,8 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
         login.validateFor(spec.getTask());
         if (pending.cluster().isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "this cluster is not initialised yet");
         }
         if (pending.serviceByName(spec.getName()).isPresent()) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
@@ -50,9 +52,10 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         ResolvedSpec.requireCompatibleVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
         ServiceSpec full = SpecDefaults.complete(ResolvedSpec.of(pending, id, spec));
         SentFields fields = sent.map(sentSpec -> SentFields.of(pending, spec, sentSpec, full)).orElse(SentFields.NONE);
-        Service service = StoredSpec.copyInto(fields.storeIn(Service.newBuilder()).setId(id).setName(full.getName()), full)
-                .setRevision(1)
-                .build();
+        Service service =
+                StoredSpec.copyInto(fields.storeIn(Service.newBuilder()).setId(id).setName(full.getName()), full)
+                        .setRevision(1)
+                        .build();
         Revision revision = fields.storeIn(Revision.newBuilder())
                 .setServiceId(id)
                 .setNumber(1)

@@ -1,14 +1,14 @@
 package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.api.control.image.ImageCheck;
-import dev.mure.manager.api.control.image.ImageRequest;
 import dev.mure.manager.api.control.image.ImageDetailsQuery;
+import dev.mure.manager.api.control.image.ImageRequest;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ServiceLogins;
@@ -73,12 +73,15 @@ public final class ImageResolver {
                 || IdempotentRequest.isRecorded(state, ControlGrpc.getCreateServiceMethod(), request)) {
             return ResolvedImage.NONE;
         }
-        ImageRequest imageRequest = validatedRequest(state, request.getSpec(), login(request).login(), Optional.empty());
+        ImageRequest imageRequest =
+                validatedRequest(state, request.getSpec(), login(request).login(), Optional.empty());
         ResolvedImage image = lookUp
                 ? resolveDigest(imageRequest, request.getImageDigest())
                 : lookup.refresh(state, imageRequest.task(), imageRequest.login(), "", LeaderForwarding.timeLeft());
         // An imported service is known to run on its nodes, so skip the check.
-        return request.hasArrival() ? image : checkImage(imageRequest, image, "", newDetailsQuery(state), SERVICE_OVERRIDE_FLAG);
+        return request.hasArrival()
+                ? image
+                : checkImage(imageRequest, image, "", newDetailsQuery(state), SERVICE_OVERRIDE_FLAG);
     }
 
     ResolvedImage resolve(UpdateServiceRequest request) throws RejectedException, InterruptedException {
@@ -90,7 +93,9 @@ public final class ImageResolver {
         }
         boolean lookUp = choice == ImageChoice.IMAGE_CHOICE_LOOK_UP;
         ResolvedImage supplied =
-                lookUp && !request.getImageDigest().isEmpty() ? fromDigest(request.getImageDigest()) : ResolvedImage.NONE;
+                lookUp && !request.getImageDigest().isEmpty()
+                        ? fromDigest(request.getImageDigest())
+                        : ResolvedImage.NONE;
         if (Caller.current().kind() == Caller.Kind.READER) {
             return lookUp && supplied.digest().isEmpty()
                     ? ResolvedImage
@@ -114,7 +119,8 @@ public final class ImageResolver {
         } else if (request.getRefreshImage() && imageRequest.current()
                 .filter(current -> CurrentSpec.replacesAllTasks(current.getTask(), next.orElseThrow().getTask()))
                 .isPresent()) {
-            image = lookup.refresh(state, imageRequest.task(), imageRequest.login(), pinnedDigest, LeaderForwarding.timeLeft());
+            image = lookup.refresh(state, imageRequest.task(), imageRequest.login(), pinnedDigest,
+                    LeaderForwarding.timeLeft());
         }
         return checkImage(imageRequest, image, pinnedDigest, newDetailsQuery(state), SERVICE_OVERRIDE_FLAG);
     }
@@ -129,7 +135,8 @@ public final class ImageResolver {
         UpdateServiceRequest dryRun =
                 request.toBuilder().setSpecVersion(service.getSpecVersion()).clearIfRevision().build();
         try {
-            DecisionResult<UpdateServiceResponse> result = new UpdateService(dryRun, supplied).decide(state, state.clockMillis());
+            DecisionResult<UpdateServiceResponse> result =
+                    new UpdateService(dryRun, supplied).decide(state, state.clockMillis());
             return result.mutations().stream()
                     .map(Mutation::getPutRevision)
                     .filter(revision -> result.response().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION
@@ -144,7 +151,8 @@ public final class ImageResolver {
      * Resolves a stack's images, keyed by service name. The lookups run concurrently, because some registries take
      * seconds.
      */
-    public Map<String, ResolvedImage> resolve(DeployStackRequest request) throws RejectedException, InterruptedException {
+    public Map<String, ResolvedImage> resolve(DeployStackRequest request)
+            throws RejectedException, InterruptedException {
         ClusterState state = reads.stale();
         if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_UNSPECIFIED
                 || IdempotentRequest.isRecorded(state, ControlGrpc.getDeployStackMethod(), request)) {
@@ -155,7 +163,8 @@ public final class ImageResolver {
         Map<String, Future<ResolvedImage>> lookups = new LinkedHashMap<>();
         try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             for (StackService service : request.getStack().getServicesList()) {
-                if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP || hasNewImage(state, service.getSpec())) {
+                if (request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP
+                        || hasNewImage(state, service.getSpec())) {
                     lookups.put(service.getSpec().getName(),
                             executor.submit(() -> resolve(state, service, detailsQuery, timeLeft)));
                 }
@@ -183,7 +192,8 @@ public final class ImageResolver {
                 .isEmpty();
     }
 
-    private ResolvedImage resolve(ClusterState state, StackService service, ImageDetailsQuery detailsQuery, Duration timeLeft)
+    private ResolvedImage resolve(ClusterState state, StackService service, ImageDetailsQuery detailsQuery,
+            Duration timeLeft)
             throws RejectedException, InterruptedException {
         ServiceSpec spec = service.getSpec();
         Optional<Service> existing = state.serviceByName(spec.getName());
@@ -192,12 +202,15 @@ public final class ImageResolver {
                 : existing.flatMap(
                         found -> ServiceLogins.find(state, found.getId(), spec.getTask().getContainer().getImage()));
         ImageRequest imageRequest = validatedRequest(state, spec, login, existing.flatMap(state::currentRevision));
-        return checkImage(imageRequest, lookup.resolve(state, spec.getTask(), login, timeLeft), "", detailsQuery, STACK_OVERRIDE_FLAG);
+        return checkImage(imageRequest, lookup.resolve(state, spec.getTask(), login, timeLeft), "", detailsQuery,
+                STACK_OVERRIDE_FLAG);
     }
 
-    private static ResolvedImage checkImage(ImageRequest imageRequest, ResolvedImage image, String pinnedDigest, ImageDetailsQuery detailsQuery,
+    private static ResolvedImage checkImage(ImageRequest imageRequest, ResolvedImage image, String pinnedDigest,
+            ImageDetailsQuery detailsQuery,
             String overrideFlag) throws RejectedException, InterruptedException {
-        ImageCheck.Result result = ImageCheck.run(imageRequest, image.digest().orElse(pinnedDigest), detailsQuery, overrideFlag);
+        ImageCheck.Result result =
+                ImageCheck.run(imageRequest, image.digest().orElse(pinnedDigest), detailsQuery, overrideFlag);
         return new ResolvedImage(image.digest(),
                 Stream.concat(image.warnings().stream(), result.warning().stream()).toList(), result.details());
     }
@@ -222,7 +235,8 @@ public final class ImageResolver {
         new RequestLogin(login).validateFor(task);
         return LookUpImageResponse.newBuilder()
                 .setDigest(lookup.digest(state, task,
-                        login.or(() -> ServiceLogins.findInAnyService(state, request.getImage())), LeaderForwarding.timeLeft()))
+                        login.or(() -> ServiceLogins.findInAnyService(state, request.getImage())),
+                        LeaderForwarding.timeLeft()))
                 .build();
     }
 
@@ -246,9 +260,11 @@ public final class ImageResolver {
     /**
      * @param digest the digest that the client has resolved itself; may be empty
      */
-    private ResolvedImage resolveDigest(ImageRequest imageRequest, String digest) throws RejectedException, InterruptedException {
+    private ResolvedImage resolveDigest(ImageRequest imageRequest, String digest)
+            throws RejectedException, InterruptedException {
         return digest.isEmpty()
-                ? lookup.resolve(imageRequest.state(), imageRequest.task(), imageRequest.login(), LeaderForwarding.timeLeft())
+                ? lookup.resolve(imageRequest.state(), imageRequest.task(), imageRequest.login(),
+                        LeaderForwarding.timeLeft())
                 : fromDigest(digest);
     }
 }

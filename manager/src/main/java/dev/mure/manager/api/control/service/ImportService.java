@@ -4,8 +4,8 @@ import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.storage.ImportedData;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -53,7 +53,8 @@ public record ImportService(CreateService creation, Arrival arrival) implements 
 
     private void requireEligibleNode(ClusterState state, String nodeId) throws RejectedException {
         Node node = state.node(nodeId).orElseThrow(
-                () -> new RejectedException(RejectedException.Kind.NOT_FOUND, "arrival: no node has the id " + ObjectLookup.formatReference(nodeId)));
+                () -> new RejectedException(RejectedException.Kind.NOT_FOUND,
+                        "arrival: no node has the id " + ObjectLookup.formatReference(nodeId)));
         String problem = node.getDescription().getNetworks().getTrouble();
         if (!problem.isEmpty() && !TaskNetworks.of(creation.spec().getTask()).isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,

@@ -62,7 +62,8 @@ final class IngressPorts {
         IngressPorts ports = new IngressPorts(state, serviceId);
         Optional<String> conflict = ports.findConflict(spec);
         if (conflict.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, "publish: " + conflict.get() + ": choose another one");
+            throw new RejectedException(RejectedException.Kind.INVALID,
+                    "publish: " + conflict.get() + ": choose another one");
         }
         ports.rejectReservedPorts(state, serviceId, spec);
         if (spec.getEndpoint().getPortsCount() == 0) {
@@ -82,7 +83,8 @@ final class IngressPorts {
         state.service(serviceId).ifPresent(service -> {
             service.getEndpoint().getPortsList().forEach(port -> alreadyPublished.add(HostPort.of(port)));
             state.currentRevision(service).ifPresent(
-                    revision -> revision.getTask().getPortsList().forEach(port -> alreadyPublished.add(HostPort.of(port))));
+                    revision -> revision.getTask().getPortsList()
+                            .forEach(port -> alreadyPublished.add(HostPort.of(port))));
         });
         Optional<Integer> claimed = Stream.concat(
                 spec.getEndpoint().getPortsList().stream().map(HostPort::of)
@@ -93,8 +95,9 @@ final class IngressPorts {
                 .map(HostPort::number)
                 .findFirst();
         if (claimed.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.INVALID, "publish: port " + claimed.get() + " is Mure's own on "
-                    + reserved.get(claimed.get()) + ": choose another one");
+            throw new RejectedException(RejectedException.Kind.INVALID,
+                    "publish: port " + claimed.get() + " is Mure's own on "
+                            + reserved.get(claimed.get()) + ": choose another one");
         }
     }
 
@@ -132,10 +135,12 @@ final class IngressPorts {
         }
         for (IngressPort.Builder port : unassigned) {
             if (port.getPublishedPort() == 0) {
-                HostPort free = findFreePort(port.build(), claimed).orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
-                        "publish: no port from "
-                                + MIN_DYNAMIC_PORT + " to " + MAX_DYNAMIC_PORT + " is free for port " + port.getTargetPort()
-                                + " of service " + spec.getName() + ": choose one"));
+                HostPort free = findFreePort(port.build(), claimed)
+                        .orElseThrow(() -> new RejectedException(RejectedException.Kind.INVALID,
+                                "publish: no port from "
+                                        + MIN_DYNAMIC_PORT + " to " + MAX_DYNAMIC_PORT + " is free for port "
+                                        + port.getTargetPort()
+                                        + " of service " + spec.getName() + ": choose one"));
                 claimed.add(free);
                 port.setPublishedPort(free.number());
             }

@@ -44,15 +44,17 @@ public final class PinnedFiles {
         return pinned.build();
     }
 
-    private static NamedObject find(ClusterState state, KindCase kind, String id, String name) throws RejectedException {
+    private static NamedObject find(ClusterState state, KindCase kind, String id, String name)
+            throws RejectedException {
         String kindName = FileReference.kindName(kind);
         String displayName = ObjectLookup.formatReference(name.isEmpty() ? id : name);
         NamedObject found = (id.isEmpty() ? state.objectNamed(kind, name) : new FileReference(kind, id, name).in(state))
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, kindName + " " + displayName
                         + " not found: 'mure " + kindName + " ls' shows those that there are"));
         if (!name.isEmpty() && !found.getName().equalsIgnoreCase(name)) {
-            throw new RejectedException(RejectedException.Kind.INVALID, kindName + " " + displayName + ": the id " + ObjectLookup.formatReference(id)
-                    + " is that of " + found.getName());
+            throw new RejectedException(RejectedException.Kind.INVALID,
+                    kindName + " " + displayName + ": the id " + ObjectLookup.formatReference(id)
+                            + " is that of " + found.getName());
         }
         return found;
     }

@@ -77,8 +77,10 @@ public final class PinnedNetworks {
                         && attachment(state, other, network.getId()).isPresent())
                 .count();
         if (spec.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR && others >= capacity) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + network.getName() + " has virtual IPs for "
-                    + capacity + " services, and all are in use: use the endpoint mode dnsrr, or another network");
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "network " + network.getName() + " has virtual IPs for "
+                            + capacity
+                            + " services, and all are in use: use the endpoint mode dnsrr, or another network");
         }
     }
 

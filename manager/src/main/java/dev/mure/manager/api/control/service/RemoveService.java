@@ -1,10 +1,9 @@
 package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.control.ObjectLookup;
-
 import dev.mure.manager.planning.ServiceLogins;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;

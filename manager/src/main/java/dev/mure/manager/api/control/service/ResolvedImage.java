@@ -36,7 +36,8 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
      */
     Revision withDetails(Revision next, Optional<Revision> current, ImageChoice choice) {
         return details.or(() -> current
-                .filter(revision -> revision.hasImageDetails() && hasSameImage(revision, next.getTask(), next.getImageDigest())
+                .filter(revision -> revision.hasImageDetails()
+                        && hasSameImage(revision, next.getTask(), next.getImageDigest())
                         && (choice == ImageChoice.IMAGE_CHOICE_KEEP || !next.getImageDigest().isEmpty()))
                 .map(Revision::getImageDetails))
                 .map(found -> next.toBuilder().setImageDetails(found).build())

@@ -45,14 +45,16 @@ final class RevisionRequirements {
     static void require(ClusterState state, Service service, Revision revision) throws RejectedException {
         Optional<String> unmet = new RevisionRequirements(state, service, revision).firstUnmetRequirement();
         if (unmet.isPresent()) {
-            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "revision " + revision.getNumber() + " of service "
-                    + service.getName() + " can't run any more: " + unmet.get());
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "revision " + revision.getNumber() + " of service "
+                            + service.getName() + " can't run any more: " + unmet.get());
         }
     }
 
     private Optional<String> firstUnmetRequirement() {
         Optional<String> removed =
-                FileReference.firstMissing(state, spec).map(reference -> reference + ", which it refers to, was removed");
+                FileReference.firstMissing(state, spec)
+                        .map(reference -> reference + ", which it refers to, was removed");
         return removed
                 .or(() -> TaskNetworks.firstMissing(state, spec)
                         .map(id -> "its network of the id " + id + " was removed"))
@@ -108,7 +110,8 @@ final class RevisionRequirements {
         }
         return state.tasksOnNode(node.getId())
                 .stream()
-                .filter(task -> !task.getServiceId().equals(service.getId()) && EffectiveTaskState.holdsSlot(state, task))
+                .filter(task -> !task.getServiceId().equals(service.getId())
+                        && EffectiveTaskState.holdsSlot(state, task))
                 .flatMap(task -> requested.stream()
                         .filter(port -> publishes(task, port))
                         .map(port -> port.getPublishedPort() + "/"

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.service;
 
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -19,7 +19,8 @@ final class RevisionViews {
 
     private RevisionViews() {}
 
-    static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page) throws RejectedException {
+    static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page)
+            throws RejectedException {
         Optional<Long> target = Rollback.target(state, service).map(Revision::getNumber);
         Map<Long, Long> running = state.tasksOfService(service.getId())
                 .stream()

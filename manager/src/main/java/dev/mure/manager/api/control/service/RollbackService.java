@@ -4,8 +4,8 @@ import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.rollout.Rollback;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -26,7 +26,8 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
     private static final String MESSAGE = "manually requested rollback";
 
     @Override
-    public DecisionResult<RollbackServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<RollbackServiceResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         Service service = ObjectLookup.service(pending, request.getService());
         if (request.getSpecVersion() != 0 && request.getSpecVersion() != service.getSpecVersion()) {
             throw UpdateService.outOfSequence(service, request.getSpecVersion());
@@ -53,16 +54,18 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
             return ObjectLookup.revision(pending, service, request.getToRevision());
         }
         return Rollback.target(pending, service)
-                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
-                        + " has no stable revision to go back to: name one of those kept ("
-                        + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"));
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "service " + service.getName()
+                                + " has no stable revision to go back to: name one of those kept ("
+                                + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"));
     }
 
     /**
      * Handles a target that is already the current revision. Slots that do not run it yet are left to the existing
      * rollout.
      */
-    private static DecisionResult<RollbackServiceResponse> alreadyCurrent(ClusterState pending, Service service) throws RejectedException {
+    private static DecisionResult<RollbackServiceResponse> alreadyCurrent(ClusterState pending, Service service)
+            throws RejectedException {
         CurrentSpec current = new CurrentSpec(pending, service);
         boolean allUpToDate = pending.tasksOfService(service.getId())
                 .stream()

@@ -53,7 +53,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
-        methods.write(ControlGrpc.getUpdateServiceMethod(), request -> new UpdateService(request, images.resolve(request)));
+        methods.write(ControlGrpc.getUpdateServiceMethod(),
+                request -> new UpdateService(request, images.resolve(request)));
         methods.unary(ControlGrpc.getPlanUpdateMethod(), request -> plans.plan(request.getUpdate()));
         methods.unary(ControlGrpc.getPlanRolloutMethod(), plans::plan);
         methods.write(ControlGrpc.getRollbackServiceMethod(), RollbackService::new);

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.service;
 import dev.mure.manager.api.control.SentFields;
 import dev.mure.manager.api.control.image.AnonymousVolumes;
 import dev.mure.manager.planning.CurrentSpec;
-import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
@@ -99,7 +99,8 @@ public final class ServiceViews {
         } else if (previous.getNextRevision() == service.getRevision()) {
             state.revision(service.getId(), previous.getRevision()).ifPresent(revision -> docker.setPrevious(dockerSpec(
                     previous.getSpec().toBuilder()
-                            .setTask(TaskPolicies.withPolicies(revision.getTask(), previous.getSpec().getTask())).build(),
+                            .setTask(TaskPolicies.withPolicies(revision.getTask(), previous.getSpec().getTask()))
+                            .build(),
                     Optional.of(revision), previous.getSentFieldsList())));
             docker.setUpdatedLast(previous.hasUpdatedClockMillis()
                     && previous.getUpdatedClockMillis() >= view.getRollout().getStartedClockMillis());
@@ -144,7 +145,8 @@ public final class ServiceViews {
 
     /** Counts the running tasks, excluding those on nodes that are down. */
     public int runningTasks(Service service) {
-        return (int) state.tasksOfService(service.getId()).stream().filter(task -> EffectiveTaskState.isRunning(state, task)).count();
+        return (int) state.tasksOfService(service.getId()).stream()
+                .filter(task -> EffectiveTaskState.isRunning(state, task)).count();
     }
 
     TaskView task(Task task, Cell cell) {
@@ -171,7 +173,8 @@ public final class ServiceViews {
         TaskCells cells = new TaskCells(state, nowMillis);
         ServiceProgress.Builder progress = ServiceProgress.newBuilder()
                 .setService(service(service))
-                .addAllTasks(representativeTasks(service).stream().map(task -> task(task, cells.ofRepresentative(task))).toList())
+                .addAllTasks(representativeTasks(service).stream().map(task -> task(task, cells.ofRepresentative(task)))
+                        .toList())
                 .setIndex(state.index())
                 .setClockMillis(nowMillis);
         state.rollout(service.getId())

@@ -110,7 +110,8 @@ final class ServiceWatch {
                 if (incremental) {
                     ServiceProgress snapshot = ProgressChanges.snapshot(state, service.get(), now);
                     send(Freshness.ofStream(quorum.leaderlessSince(), quorum.lossReason())
-                            .stamp(lastSent.map(previous -> ProgressChanges.between(previous, snapshot)).orElse(snapshot), state, now));
+                            .stamp(lastSent.map(previous -> ProgressChanges.between(previous, snapshot))
+                                    .orElse(snapshot), state, now));
                     lastSent = Optional.of(snapshot);
                 } else {
                     ServiceProgress progress = new ServiceViews(state).progress(service.get(), now);
@@ -171,7 +172,8 @@ final class ServiceWatch {
 
         static ServiceProgress snapshot(ClusterState state, Service service, long nowMillis) {
             ServiceProgress.Builder progress = new ServiceViews(state).progress(service, nowMillis).toBuilder()
-                    .setSummary(new ServiceSummaries(state, nowMillis, new Explanations(state, nowMillis, ManagerObservations.HEALTHY))
+                    .setSummary(new ServiceSummaries(state, nowMillis,
+                            new Explanations(state, nowMillis, ManagerObservations.HEALTHY))
                             .of(service));
             state.rollout(service.getId()).ifPresent(rollout -> {
                 // The slot lists grow with the service, and would be sent twice with each step.

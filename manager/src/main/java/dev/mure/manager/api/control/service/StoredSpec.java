@@ -76,7 +76,8 @@ final class StoredSpec {
         Optional<Revision> revision = state.currentRevision(service);
         TaskSpec none = TaskSpec.getDefaultInstance();
         return PreviousSpec.newBuilder()
-                .setSpec(of(service).setTask(TaskPolicies.withPolicies(none, revision.map(Revision::getTask).orElse(none))))
+                .setSpec(of(service)
+                        .setTask(TaskPolicies.withPolicies(none, revision.map(Revision::getTask).orElse(none))))
                 .setRevision(service.getRevision())
                 .addAllSentFields(SentFields.of(service, revision).fields())
                 .setNextRevision(nextRevision);

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.service;
 
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -22,7 +22,8 @@ public final class UpdateDifferences {
      * @param requested the new spec, with the ids of its secrets, configs and networks
      * @param mutations the update's mutations
      */
-    public static List<String> asLines(ClusterState state, Service service, ServiceSpec requested, List<Mutation> mutations) {
+    public static List<String> asLines(ClusterState state, Service service, ServiceSpec requested,
+            List<Mutation> mutations) {
         String before = currentDigest(state, service);
         return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
                 withMovedTag(mutations).map(revision -> "task.container.image: "
@@ -32,9 +33,11 @@ public final class UpdateDifferences {
     }
 
     /** Returns the differences of an update as structured data. */
-    static List<Difference> asData(ClusterState state, Service service, ServiceSpec requested, List<Mutation> mutations) {
+    static List<Difference> asData(ClusterState state, Service service, ServiceSpec requested,
+            List<Mutation> mutations) {
         return Stream.concat(specDifferences(state, service, requested),
-                withMovedTag(mutations).map(revision -> digestDifference(currentDigest(state, service), revision.getImageDigest())))
+                withMovedTag(mutations)
+                        .map(revision -> digestDifference(currentDigest(state, service), revision.getImageDigest())))
                 .toList();
     }
 
@@ -44,7 +47,9 @@ public final class UpdateDifferences {
                 && !from.getImageDigest().equals(to.getImageDigest())
                 && from.getTask().getContainer().getImage().equals(to.getTask().getContainer().getImage());
         return Stream.concat(SpecDifference.of(specWithNames(state, from), specWithNames(state, to)).stream(),
-                digestChanged ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest())) : Stream.empty())
+                digestChanged
+                        ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest()))
+                        : Stream.empty())
                 .toList();
     }
 

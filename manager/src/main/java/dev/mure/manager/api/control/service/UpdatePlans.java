@@ -48,8 +48,10 @@ final class UpdatePlans {
         return forecast(dryRun, response.getId())
                 .setEffect(response.getEffect())
                 .setRevision(response.getRevision())
-                .addAllDifferences(UpdateDifferences.asLines(dryRun.state(), service, requested, dryRun.result().mutations()))
-                .addAllChanges(UpdateDifferences.asData(dryRun.state(), service, requested, dryRun.result().mutations()))
+                .addAllDifferences(
+                        UpdateDifferences.asLines(dryRun.state(), service, requested, dryRun.result().mutations()))
+                .addAllChanges(
+                        UpdateDifferences.asData(dryRun.state(), service, requested, dryRun.result().mutations()))
                 .addAllWarnings(response.getWarningsList())
                 .build();
     }
@@ -59,18 +61,22 @@ final class UpdatePlans {
         return switch (request.getChangeCase()) {
             case CONTROL -> {
                 DryRun<ControlRolloutResponse> dryRun = forecaster.dryRun(new ControlRollout(request.getControl()));
-                yield planControlAction(dryRun, dryRun.result().response().getServiceId(), dryRun.result().response().getRevision());
+                yield planControlAction(dryRun, dryRun.result().response().getServiceId(),
+                        dryRun.result().response().getRevision());
             }
             case ROLLBACK -> {
                 DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(new RollbackService(request.getRollback()));
-                yield planControlAction(dryRun, dryRun.result().response().getId(), dryRun.result().response().getRevision());
+                yield planControlAction(dryRun, dryRun.result().response().getId(),
+                        dryRun.result().response().getRevision());
             }
             case CHANGE_NOT_SET ->
-                    throw new RejectedException(RejectedException.Kind.INVALID, "change: say what is to be planned: control or rollback");
+                    throw new RejectedException(RejectedException.Kind.INVALID,
+                            "change: say what is to be planned: control or rollback");
         };
     }
 
-    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision) throws InterruptedException {
+    private PlanUpdateResponse planControlAction(DryRun<?> dryRun, String serviceId, long revision)
+            throws InterruptedException {
         ClusterState state = dryRun.state();
         long current = state.service(serviceId).orElseThrow().getRevision();
         List<Difference> changes = UpdateDifferences.between(state, state.revision(serviceId, current).orElseThrow(),
@@ -88,7 +94,8 @@ final class UpdatePlans {
     private PlanUpdateResponse.Builder forecast(DryRun<?> dryRun, String serviceId) throws InterruptedException {
         ClusterState state = dryRun.state();
         Forecast forecast = forecaster.simulate(
-                canContinue -> Forecast.of(state, serviceId, dryRun.result().mutations(), dryRun.nowMillis(), canContinue));
+                canContinue -> Forecast.of(state, serviceId, dryRun.result().mutations(), dryRun.nowMillis(),
+                        canContinue));
         PlanUpdateResponse.Builder plan = PlanUpdateResponse.newBuilder()
                 .setPeakExtraTasks(forecast.peakExtraTasks())
                 .addAllBlockers(forecast.blockers())

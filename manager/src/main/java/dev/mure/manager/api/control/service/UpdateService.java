@@ -78,24 +78,28 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
         if (!sameImage || !TaskPolicies.equalIgnoringPolicies(before.getTask(), after.getTask())) {
             CurrentSpec current = new CurrentSpec(pending, service);
-            return keepsRun || (sameImage && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())))
-                    ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
-                            nowMillis)
-                    : newRevision(pending, service, after, login, nextDigest(before, after, digest), 0, List.of(),
-                            nowMillis);
+            return keepsRun
+                    || (sameImage && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())))
+                            ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
+                                    nowMillis)
+                            : newRevision(pending, service, after, login, nextDigest(before, after, digest), 0,
+                                    List.of(),
+                                    nowMillis);
         }
         Optional<String> affectedNode = UnreachablePorts.findAffectedNode(pending, service, before, after);
         return affectedNode.isPresent()
-                ? newRevision(pending, service, after.toBuilder().setTask(UnreachablePorts.forceReplacement(after.getTask())).build(),
+                ? newRevision(pending, service,
+                        after.toBuilder().setTask(UnreachablePorts.forceReplacement(after.getTask())).build(),
                         login, digest, 0, List.of(UnreachablePorts.warning(affectedNode.get())), nowMillis)
                 : updateInPlace(pending, service, before, after, login, nowMillis);
     }
 
     /** Returns the rejection for a service that was changed since the client read it. */
     static RejectedException outOfSequence(Service service, long version) {
-        return new RejectedException(RejectedException.Kind.CONFLICT, "update out of sequence: service " + service.getName()
-                + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
-                + ": read it again and repeat the change");
+        return new RejectedException(RejectedException.Kind.CONFLICT,
+                "update out of sequence: service " + service.getName()
+                        + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
+                        + ": read it again and repeat the change");
     }
 
     private void requireExpectedVersion(Service service) throws RejectedException {
@@ -103,9 +107,10 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
             throw outOfSequence(service, request.getSpecVersion());
         }
         if (request.getIfRevision() != 0 && request.getIfRevision() != service.getRevision()) {
-            throw new RejectedException(RejectedException.Kind.CONFLICT, "if-revision: service " + service.getName() + " is at revision "
-                    + service.getRevision() + ", not " + Long.toUnsignedString(request.getIfRevision())
-                    + ": look at what changed and repeat the update");
+            throw new RejectedException(RejectedException.Kind.CONFLICT,
+                    "if-revision: service " + service.getName() + " is at revision "
+                            + service.getRevision() + ", not " + Long.toUnsignedString(request.getIfRevision())
+                            + ": look at what changed and repeat the update");
         }
     }
 
@@ -151,7 +156,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return result(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
     }
 
-    private DecisionResult<UpdateServiceResponse> updateInPlace(ClusterState pending, Service service, ServiceSpec before,
+    private DecisionResult<UpdateServiceResponse> updateInPlace(ClusterState pending, Service service,
+            ServiceSpec before,
             ServiceSpec after, RequestLogin login, long nowMillis) throws RejectedException {
         List<Mutation> mutations = new ArrayList<>();
         boolean changed = !after.equals(before);
@@ -205,7 +211,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return after.toBuilder().setReplicated(before.getReplicated()).build().equals(before);
     }
 
-    private static List<Mutation> resume(ClusterState state, String serviceId, long nowMillis) throws RejectedException {
+    private static List<Mutation> resume(ClusterState state, String serviceId, long nowMillis)
+            throws RejectedException {
         Service service = state.service(serviceId).orElseThrow();
         return ControlRollout.mutationsOf(RolloutControl.resume(state, service, nowMillis));
     }
@@ -267,7 +274,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         private UnreachablePorts() {}
 
         /** Returns the name of a node with such a task; empty if no task has to be replaced. */
-        static Optional<String> findAffectedNode(ClusterState state, Service service, ServiceSpec before, ServiceSpec after) {
+        static Optional<String> findAffectedNode(ClusterState state, Service service, ServiceSpec before,
+                ServiceSpec after) {
             return targets(before).containsAll(targets(after))
                     ? Optional.empty()
                     : state.tasksOfService(service.getId())

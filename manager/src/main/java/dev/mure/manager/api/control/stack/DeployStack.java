@@ -5,10 +5,10 @@ import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.ReadySteps;
-import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.StackValidation;
@@ -71,7 +71,8 @@ final class DeployStack implements Decision<DeployStackResponse> {
         new StackObjects(transaction, ids, rollout, response).apply(spec);
         FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(
-                new StackPlanBuilder(transaction, ids, images, consumers, response).build(request, StackStates.deployed(current),
+                new StackPlanBuilder(transaction, ids, images, consumers, response).build(request,
+                        StackStates.deployed(current),
                         unfinished));
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);

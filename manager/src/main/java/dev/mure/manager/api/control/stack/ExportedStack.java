@@ -31,7 +31,8 @@ record ExportedStack(ClusterState state, String name) {
         if (services.isEmpty()) {
             throw StackMembers.notFound(name);
         }
-        Stack stored = StackMembers.findRecord(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        Stack stored =
+                StackMembers.findRecord(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
         ExportStackResponse.Builder response = ExportStackResponse.newBuilder();
         if (StackStates.isInProgress(stored.getRollout())) {
             response.addWarnings("stack " + name + " is being changed: this is what its services are just now");

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.control.stack;
 
 import dev.mure.features.NewFields;
-import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.PinnedFiles;
+import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.api.control.service.UpdateService;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -18,7 +18,8 @@ import java.util.List;
 /** Finds the services in the whole cluster that use a secret or config that a deployment has replaced. */
 final class FileConsumers {
 
-    private static final int CONTINUED_RUNS_LEVEL = NewFields.of(Revision.newBuilder().setContinuesRun(1).build()).level();
+    private static final int CONTINUED_RUNS_LEVEL =
+            NewFields.of(Revision.newBuilder().setContinuesRun(1).build()).level();
 
     private final ClusterState state;
     private final List<NamedObject> current;

@@ -66,7 +66,8 @@ record JobRollback(TransactionBuilder transaction, Service job) {
         List<Mutation> mutations = new ArrayList<>();
         for (Task task : slot.tasks()) {
             boolean pending =
-                    TaskStates.isDesired(task) && !TaskStates.isTerminal(task) && !JobRuns.isStarted(transaction.state(), task);
+                    TaskStates.isDesired(task) && !TaskStates.isTerminal(task)
+                            && !JobRuns.isStarted(transaction.state(), task);
             if ((pending || !attempted) && TaskStates.isBefore(task.getDesired().getState(), desired)) {
                 mutations.add(Mutation.newBuilder()
                         .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task.getId()).setState(desired))

@@ -34,10 +34,12 @@ final class JobWarnings {
                     .filter(_ -> rollingBack && JobRuns.isAbandoned(state, job, step.getDeployed()));
         }
         if (JobWaits.isOverdue(step, nowMillis)) {
-            return Optional.of(overdueMessage(job.getName())).filter(line -> rollingBack && !rollout.getMessage().contains(line));
+            return Optional.of(overdueMessage(job.getName()))
+                    .filter(line -> rollingBack && !rollout.getMessage().contains(line));
         }
-        return Optional.of("job " + job.getName() + " is still running, and the " + (rollingBack ? "rollback" : "deployment")
-                + " waits for it: " + stopCommand(job.getName()))
+        return Optional
+                .of("job " + job.getName() + " is still running, and the " + (rollingBack ? "rollback" : "deployment")
+                        + " waits for it: " + stopCommand(job.getName()))
                 .filter(_ -> step.getWaitDeadlineClockMillis() > 0 && StackStates.isInProgress(rollout));
     }
 

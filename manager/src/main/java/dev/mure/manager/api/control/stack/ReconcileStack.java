@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.stack;
 import dev.mure.manager.api.control.object.RemoveNetwork;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.stack.StackStates;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.StackRollout;
@@ -42,11 +42,13 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
             if (!next.equals(stack)) {
                 transaction.put(next);
             }
-        } else if (nowMillis >= rollout.getEndedClockMillis() + EMPTY_STACK_RETENTION.toMillis() && rollout.getStepsList().stream()
+        } else if (nowMillis >= rollout.getEndedClockMillis() + EMPTY_STACK_RETENTION.toMillis() && rollout
+                .getStepsList().stream()
                 .allMatch(step -> step.getFilesOnly() || pending.serviceByName(step.getServiceName()).isEmpty())) {
             transaction.removeObject(id);
         }
-        return new DecisionResult<>(transaction.mutations(), Optional.empty(), !transaction.mutations().isEmpty(), rollout.getAuthor());
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), !transaction.mutations().isEmpty(),
+                rollout.getAuthor());
     }
 
     private static NamedObject advance(TransactionBuilder transaction, IdSource ids, NamedObject stack) {
@@ -59,7 +61,8 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
     private void removeNetworks(TransactionBuilder transaction, String name) {
         List<NamedObject> networks =
                 StackMembers.objects(transaction.state(), name).stream().filter(NamedObject::hasNetwork).toList();
-        if (networks.stream().noneMatch(network -> RemoveNetwork.hasOnlyStoppingTasks(transaction.state(), network.getId()))) {
+        if (networks.stream()
+                .noneMatch(network -> RemoveNetwork.hasOnlyStoppingTasks(transaction.state(), network.getId()))) {
             networks.forEach(network -> StackObjects.removeIfUnused(transaction, network));
             transaction.removeObject(id);
         }

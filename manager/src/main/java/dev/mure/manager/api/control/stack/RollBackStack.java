@@ -4,8 +4,8 @@ import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.stack.StackStates;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployedSettings;
@@ -32,8 +32,9 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
             throw StackMembers.notFound(name);
         }
         StackRollout target = StackStates.rollbackTarget(stack)
-                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "stack " + ObjectLookup.formatReference(name)
-                        + " has no earlier deployment to go back to: deploy the files that you want"));
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "stack " + ObjectLookup.formatReference(name)
+                                + " has no earlier deployment to go back to: deploy the files that you want"));
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.stack;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.common.PageCursor;
+import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.control.service.ResolvedImage;
@@ -66,7 +66,8 @@ public final class StackCalls implements ControlMethods.MethodGroup {
      * Validates the structure first, so that an invalid stack name is reported as such and not as an error of each
      * service.
      */
-    private Map<String, ResolvedImage> resolveImages(DeployStackRequest request) throws RejectedException, InterruptedException {
+    private Map<String, ResolvedImage> resolveImages(DeployStackRequest request)
+            throws RejectedException, InterruptedException {
         DeployStack.checkStructure(request.getStack());
         return images.resolve(request);
     }

@@ -21,7 +21,8 @@ final class StackMembers {
 
     static RejectedException notFound(String name) {
         return new RejectedException(RejectedException.Kind.NOT_FOUND,
-                "stack " + ObjectLookup.formatReference(name) + " not found: 'mure stack ls' shows those that there are");
+                "stack " + ObjectLookup.formatReference(name)
+                        + " not found: 'mure stack ls' shows those that there are");
     }
 
     /**
@@ -56,6 +57,7 @@ final class StackMembers {
 
     /** Describes the stack that owns an object, for error messages. */
     static String describeOwner(List<Label> labels) {
-        return StackLabel.stackOf(labels).map(stack -> "stack " + ObjectLookup.formatReference(stack)).orElse("no stack");
+        return StackLabel.stackOf(labels).map(stack -> "stack " + ObjectLookup.formatReference(stack))
+                .orElse("no stack");
     }
 }

@@ -6,8 +6,8 @@ import dev.mure.manager.api.control.object.PutFile;
 import dev.mure.manager.api.control.object.RemoveFile;
 import dev.mure.manager.api.control.object.RemoveNetwork;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.CreateNetworkResponse;
@@ -34,7 +34,8 @@ import java.util.Optional;
  * @param rollout receives the ids that a rollback has to revert
  * @param response receives the effect on each object
  */
-record StackObjects(TransactionBuilder transaction, IdSource ids, StackRollout.Builder rollout, DeployStackResponse.Builder response) {
+record StackObjects(TransactionBuilder transaction, IdSource ids, StackRollout.Builder rollout,
+        DeployStackResponse.Builder response) {
 
     void apply(StackSpec stack) throws RejectedException {
         for (StackNetwork network : stack.getNetworksList()) {

@@ -4,16 +4,16 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.DefaultNetwork;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.api.control.service.UpdateDifferences;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.planning.stack.ResourceHandovers;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.planning.stack.OmittedServices;
+import dev.mure.manager.planning.stack.ResourceHandovers;
 import dev.mure.manager.planning.stack.StackOrder;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -68,7 +68,8 @@ final class StackPlanBuilder {
      * @param images the resolved images, by service name
      * @param response receives the planned change of each service
      */
-    StackPlanBuilder(TransactionBuilder transaction, IdSource ids, Map<String, ResolvedImage> images, FileConsumers consumers,
+    StackPlanBuilder(TransactionBuilder transaction, IdSource ids, Map<String, ResolvedImage> images,
+            FileConsumers consumers,
             DeployStackResponse.Builder response) {
         this.transaction = transaction;
         this.dryRun = transaction.branch();
@@ -167,7 +168,8 @@ final class StackPlanBuilder {
 
     private String usageReason(Service consumer) {
         return "it uses "
-                + consumers.outdatedFiles(consumer).stream().map(FileReference::toString).collect(Collectors.joining(", "));
+                + consumers.outdatedFiles(consumer).stream().map(FileReference::toString)
+                        .collect(Collectors.joining(", "));
     }
 
     private StackStep planFilesOnlyStep(StackStep draft) throws RejectedException {
@@ -204,7 +206,8 @@ final class StackPlanBuilder {
         // A temporary problem on the nodes must not detach a service from its network.
         boolean attached = transaction.state().serviceByName(spec.getName())
                 .filter(existing -> !TaskNetworks.of(transaction.state(), existing).isEmpty()).isPresent();
-        DefaultNetwork unsupported = DefaultNetwork.of(spec).ifUnsupportedOn(attached ? List.of() : transaction.state().nodes());
+        DefaultNetwork unsupported =
+                DefaultNetwork.of(spec).ifUnsupportedOn(attached ? List.of() : transaction.state().nodes());
         warnings.addAll(unsupported.warning());
         ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(unsupported.removeFrom(spec));
         if (service.hasRegistryLogin()) {
@@ -293,7 +296,8 @@ final class StackPlanBuilder {
                             task.getContainer().getImage()))
                     .ifPresent(revision -> keepImage(revision, step.getNextBuilder()));
         }
-        boolean hasChanges = new ServiceUpdateDryRun(dryRun, ids, current, lines -> warn(step, lines)).run(step, change);
+        boolean hasChanges =
+                new ServiceUpdateDryRun(dryRun, ids, current, lines -> warn(step, lines)).run(step, change);
 
         // New registry credentials do not change the service, and are not rolled back.
         RequestLogin login = StepApplier.login(step.getNext());

@@ -3,11 +3,11 @@ package dev.mure.manager.api.control.stack;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.stack.JobWaits;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
-import dev.mure.manager.planning.stack.ReadySteps;
-import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.v1.NamedObject;
@@ -59,7 +59,8 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             transaction.state().object(id).filter(NamedObject::getSuperseded)
                     .ifPresent(file -> transaction.put(file.toBuilder().setSuperseded(false).build()));
         }
-        List<StackStep> steps = withConsumersOf(withdrawn, StackRollbackPlan.of(transaction.state(), rollout.getStepsList()));
+        List<StackStep> steps =
+                withConsumersOf(withdrawn, StackRollbackPlan.of(transaction.state(), rollout.getStepsList()));
         rollout.clearSteps().addAllSteps(steps)
                 .setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .setMessage(reason)
@@ -86,11 +87,13 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             StackStep step = byName.getOrDefault(consumer.getName(),
                     StackStep.newBuilder().setServiceName(consumer.getName()).build());
             if (ReadySteps.isUnfinished(step)
-                    || consumers.outdatedFiles(consumer).stream().map(FileReference::id).noneMatch(withdrawn::contains)) {
+                    || consumers.outdatedFiles(consumer).stream().map(FileReference::id)
+                            .noneMatch(withdrawn::contains)) {
                 continue;
             }
             if (!consumer.hasJob()) {
-                byName.put(consumer.getName(), step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
+                byName.put(consumer.getName(),
+                        step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
             } else if (!step.getTouched()) {
                 restoreFiles(consumers, consumer);
             }
@@ -108,7 +111,8 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
     }
 
     private void evaluateSteps() {
-        Map<String, StepStatus> statuses = StepEvaluator.evaluate(transaction.state(), rollout.build(), transaction.nowMillis());
+        Map<String, StepStatus> statuses =
+                StepEvaluator.evaluate(transaction.state(), rollout.build(), transaction.nowMillis());
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             StepStatus status = statuses.get(step.getServiceName());
             if (status != null && status.kind() == StepStatus.Kind.HEALTHY) {
@@ -126,7 +130,8 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
         JobWaits jobs = new JobWaits(transaction.state(), rollout, transaction.nowMillis());
         ReadySteps readySteps = new ReadySteps(transaction.state(), rollout, jobs);
         List<Integer> due = IntStream.range(0, steps.size())
-                .filter(i -> steps.get(i).getProgress() == Progress.WAITING && readySteps.awaitedServices(steps.get(i)).isEmpty())
+                .filter(i -> steps.get(i).getProgress() == Progress.WAITING
+                        && readySteps.awaitedServices(steps.get(i)).isEmpty())
                 .boxed()
                 .toList();
         if (!waitForJobs(jobs,
@@ -146,7 +151,8 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
                     new StepApplier(transaction, ids).apply(step, rollingBack);
                 }
             } catch (RejectedException rejection) {
-                fail(step, new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
+                fail(step,
+                        new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
                 return;
             }
         }

@@ -3,11 +3,11 @@ package dev.mure.manager.api.control.stack;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.planning.stack.JobWaits;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
-import dev.mure.manager.planning.stack.ReadySteps;
-import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject.KindCase;
@@ -77,7 +77,8 @@ final class StackViews {
         SortedSet<String> withoutStep = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
             if (withoutStep.remove(step.getServiceName()) || ReadySteps.isUnfinished(step)) {
-                List<String> awaited = step.getProgress() == Progress.WAITING ? readySteps.awaitedServices(step) : List.of();
+                List<String> awaited =
+                        step.getProgress() == Progress.WAITING ? readySteps.awaitedServices(step) : List.of();
                 Optional<String> job = jobs.blockingJob(step).filter(_ -> awaited.isEmpty());
                 boolean mayStay = StackStates.isRollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
                 view.addServices(viewWithCounts(step.getServiceName())
@@ -91,7 +92,8 @@ final class StackViews {
             }
         }
         withoutStep.forEach(service -> view.addServices(viewWithCounts(service)));
-        if (!statuses.isEmpty() && statuses.values().stream().allMatch(status -> status.kind() == StepStatus.Kind.PAUSED)) {
+        if (!statuses.isEmpty()
+                && statuses.values().stream().allMatch(status -> status.kind() == StepStatus.Kind.PAUSED)) {
             view.setState(RolloutState.ROLLOUT_STATE_PAUSED)
                     .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().message());
         }

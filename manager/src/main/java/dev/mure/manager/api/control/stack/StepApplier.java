@@ -1,9 +1,9 @@
 package dev.mure.manager.api.control.stack;
 
 import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RollbackService;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.api.control.service.TaskPolicies;
@@ -103,7 +103,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 .clearNext()
                 .setProgress(Progress.UNDER_WAY)
                 .setClockMillis(transaction.nowMillis())
-                .setRevision(transaction.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
+                .setRevision(
+                        transaction.state().serviceByName(step.getServiceName()).map(Service::getRevision).orElse(0L));
     }
 
     /**
@@ -124,7 +125,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
     }
 
     CreateServiceResponse create(ServiceVersion version) throws RejectedException {
-        return transaction.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version))).response();
+        return transaction.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version)))
+                .response();
     }
 
     /** Keeps the {@code --force} counter: no file specifies it, so it does not count as a difference. */
@@ -155,7 +157,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 before.getSpec().toBuilder().setTask(TaskPolicies.withPolicies(spec(service).getTask(), task)).build();
         TransactionBuilder attempt = transaction.branch();
         try {
-            attempt.add(new UpdateService(request(service, otherSettings).setKeepPaused(true).build(), ResolvedImage.NONE));
+            attempt.add(
+                    new UpdateService(request(service, otherSettings).setKeepPaused(true).build(), ResolvedImage.NONE));
             attempt.add(new RollbackService(RollbackServiceRequest.newBuilder()
                     .setService(service.getId())
                     .setToRevision(before.getRevision())
@@ -182,7 +185,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
             version.setDeployed(step.getDeployed());
         }
         if (step.getGoes()) {
-            ServiceLogins.find(transaction.state(), service.getId(), version.getSpec().getTask().getContainer().getImage())
+            ServiceLogins
+                    .find(transaction.state(), service.getId(), version.getSpec().getTask().getContainer().getImage())
                     .ifPresent(version::setRegistryLogin);
         }
         return version.build();
@@ -200,7 +204,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
     }
 
     static RequestLogin login(ServiceVersion version) {
-        return new RequestLogin(version.hasRegistryLogin() ? Optional.of(version.getRegistryLogin()) : Optional.empty());
+        return new RequestLogin(
+                version.hasRegistryLogin() ? Optional.of(version.getRegistryLogin()) : Optional.empty());
     }
 
     private static ResolvedImage image(ServiceVersion version) {

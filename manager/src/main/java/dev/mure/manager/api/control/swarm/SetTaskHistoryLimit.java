@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.swarm;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
@@ -20,7 +20,8 @@ public record SetTaskHistoryLimit(int limit) implements Decision<SetTaskHistoryL
     private static final int MAX_LIMIT = 1_000;
 
     @Override
-    public DecisionResult<SetTaskHistoryLimitResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<SetTaskHistoryLimitResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         RequestChecks.require(limit >= 0 && limit <= MAX_LIMIT, "task history limit: must be from 0 to " + MAX_LIMIT);
         Cluster cluster = ClusterAuthority.of(pending).cluster();
         List<Mutation> mutations = cluster.getTaskHistoryLimit() == limit

@@ -65,7 +65,8 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
                 .build();
     }
 
-    private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now) throws RejectedException {
+    private ByteString sign(PublicKey key, IssueClientCertificate.Granted granted, Instant now)
+            throws RejectedException {
         X509Certificate certificate =
                 granted.authority().signingCa().issue(key, granted.holder(), granted.validity(), random, now);
         log.info("Client certificate {} ({}) was given to {}, good until {}, by {}", id(digest(key)),

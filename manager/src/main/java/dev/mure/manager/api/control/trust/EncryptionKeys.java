@@ -93,7 +93,8 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
     private record RotateDataKey(DataKey dataKey) implements Decision<RotateDataKeyResponse> {
 
         @Override
-        public DecisionResult<RotateDataKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        public DecisionResult<RotateDataKeyResponse> decide(ClusterState pending, long nowMillis)
+                throws RejectedException {
             Cluster cluster = EncryptionKeys.requireCluster(pending);
             List<Mutation> mutations =
                     EncryptionKeys.rotationMutations(cluster, EncryptionKeys.unlockKeyOf(pending), dataKey);
@@ -111,7 +112,8 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
     private record RotateUnlockKey(UnlockKey unlockKey, DataKey dataKey) implements Decision<RotateUnlockKeyResponse> {
 
         @Override
-        public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis)
+                throws RejectedException {
             Cluster cluster = EncryptionKeys.requireCluster(pending);
             if (cluster.getEncryption().getUnlockKey().isEmpty()) {
                 throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
@@ -130,10 +132,12 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
      * @param unlockKey used only when enabling
      * @param dataKey used only when enabling
      */
-    private record SetAutolock(boolean enabled, UnlockKey unlockKey, DataKey dataKey) implements Decision<SetAutolockResponse> {
+    private record SetAutolock(boolean enabled, UnlockKey unlockKey,
+            DataKey dataKey) implements Decision<SetAutolockResponse> {
 
         @Override
-        public DecisionResult<SetAutolockResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        public DecisionResult<SetAutolockResponse> decide(ClusterState pending, long nowMillis)
+                throws RejectedException {
             Cluster cluster = EncryptionKeys.requireCluster(pending);
             boolean wasEnabled = !cluster.getEncryption().getUnlockKey().isEmpty();
             List<Mutation> mutations = wasEnabled == enabled ? List.of() : toggleMutations(cluster);

@@ -7,8 +7,8 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
@@ -65,7 +65,8 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         Optional<ClientCertificate> existing =
                 retained.stream().filter(certificate -> certificate.getKeyDigest().equals(keyDigest)).findFirst();
         if (existing.isPresent()) {
-            return DecisionResult.unchanged(new Granted(holder, remainingValidity(existing.get()), authority, pending.index()));
+            return DecisionResult
+                    .unchanged(new Granted(holder, remainingValidity(existing.get()), authority, pending.index()));
         }
         if (retained.size() >= MAX_CERTIFICATES) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "there are " + MAX_CERTIFICATES
@@ -100,9 +101,11 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
     /** Handles a retried request: returns the remaining validity of the certificate that was already granted. */
     private Duration remainingValidity(ClientCertificate certificate) throws RejectedException {
         RequestChecks.require(!certificate.getRevoked() && certificate.getName().equals(request.getName())
-                && certificate.getRole() == request.getRole() && certificate.hasRenewableFor() == request.getRenewable(),
+                && certificate.getRole() == request.getRole()
+                && certificate.hasRenewableFor() == request.getRenewable(),
                 "public key: there is a certificate for it already: make a new key");
-        Duration remaining = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
+        Duration remaining =
+                Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
         RequestChecks.require(remaining.isPositive(), "public key: its certificate has expired: make a new key");
         return remaining;
     }

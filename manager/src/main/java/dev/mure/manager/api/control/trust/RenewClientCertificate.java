@@ -6,8 +6,8 @@ import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.OperatorIdentity;
@@ -31,25 +31,30 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
             Decision<IssueClientCertificate.Granted> {
 
     @Override
-    public DecisionResult<IssueClientCertificate.Granted> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<IssueClientCertificate.Granted> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         ClusterAuthority authority = ClusterAuthority.of(pending);
         List<ClientCertificate> certificates = authority.cluster().getClientCertificatesList();
         ClientCertificate certificate = certificates.stream()
                 .filter(candidate -> candidate.getKeyDigest().equals(keyDigest) && canRenew(candidate))
                 .findFirst()
-                .orElseThrow(() -> rejection(RejectedException.Kind.NOT_FOUND, "is not known to this cluster, or is another's"));
-        Duration remaining = Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
+                .orElseThrow(() -> rejection(RejectedException.Kind.NOT_FOUND,
+                        "is not known to this cluster, or is another's"));
+        Duration remaining =
+                Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
         require(!certificate.getRevoked(), "was revoked");
         require(!certificate.getOutgoing(), "ends with the root that is being replaced");
         require(certificate.hasRenewableFor(), "is not renewable");
         require(remaining.isPositive(), "has expired");
-        OperatorIdentity holder = new OperatorIdentity(certificate.getName(), IssueClientCertificate.role(certificate.getRole()),
-                authority.clusterId());
+        OperatorIdentity holder =
+                new OperatorIdentity(certificate.getName(), IssueClientCertificate.role(certificate.getRole()),
+                        authority.clusterId());
         Duration validity = Duration.ofMillis(Durations.toMillis(certificate.getRenewableFor()));
         // Write nothing until a third of the validity has passed, so that a retry is harmless and read-only operators
         // cannot fill the log.
         if (remaining.compareTo(validity.minus(validity.dividedBy(3))) > 0) {
-            return DecisionResult.unchanged(new IssueClientCertificate.Granted(holder, remaining, authority, pending.index()));
+            return DecisionResult
+                    .unchanged(new IssueClientCertificate.Granted(holder, remaining, authority, pending.index()));
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder()
                 .setPutCluster(authority.cluster().toBuilder().setClientCertificates(certificates.indexOf(certificate),

@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.trust;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
@@ -24,7 +24,8 @@ import java.util.stream.IntStream;
 record RevokeClientCertificate(String id) implements Decision<RevokeClientCertificateResponse> {
 
     @Override
-    public DecisionResult<RevokeClientCertificateResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<RevokeClientCertificateResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         Cluster cluster = ClusterAuthority.of(pending).cluster();
         int index = findIndex(cluster.getClientCertificatesList());
         ClientCertificate issued = cluster.getClientCertificates(index);
@@ -47,8 +48,9 @@ record RevokeClientCertificate(String id) implements Decision<RevokeClientCertif
                 .boxed()
                 .toList();
         if (matches.isEmpty()) {
-            throw new RejectedException(RejectedException.Kind.NOT_FOUND, "client certificate " + SpecValidation.quote(id)
-                    + " not found: 'mure swarm client-certificate --list' shows those that may be good");
+            throw new RejectedException(RejectedException.Kind.NOT_FOUND,
+                    "client certificate " + SpecValidation.quote(id)
+                            + " not found: 'mure swarm client-certificate --list' shows those that may be good");
         }
         RequestChecks.require(matches.size() == 1, "client certificate " + SpecValidation.quote(id)
                 + " is ambiguous: " + matches.size() + " ids begin so");

@@ -2,8 +2,8 @@ package dev.mure.manager.api.control.trust;
 
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.NodeRole;
@@ -15,10 +15,12 @@ import java.util.List;
 import java.util.Optional;
 
 /** Rotates the secret of the join token for one role. */
-public record RotateJoinToken(CertificateRole requestedRole, String newSecret) implements Decision<RotateJoinTokenResponse> {
+public record RotateJoinToken(CertificateRole requestedRole,
+        String newSecret) implements Decision<RotateJoinTokenResponse> {
 
     @Override
-    public DecisionResult<RotateJoinTokenResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<RotateJoinTokenResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         NodeRole role = ClusterAuthority.role(requestedRole);
         Cluster.Builder cluster = ClusterAuthority.of(pending).cluster().toBuilder();
         switch (role) {

@@ -5,8 +5,8 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
@@ -24,7 +24,8 @@ record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertific
     private static final Duration MAX_LIFETIME = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
 
     @Override
-    public DecisionResult<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         RequestChecks.require(Durations.isValid(lifetime) && Durations.compare(lifetime, MIN_LIFETIME) >= 0
                 && Durations.compare(lifetime, MAX_LIFETIME) <= 0,
                 "certificate lifetime: must be from "

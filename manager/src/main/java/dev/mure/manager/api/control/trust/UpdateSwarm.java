@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.trust;
 import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.CertificateRole;
@@ -76,7 +76,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
     private DecisionResult<Boolean> storeSentSettings(ClusterState state) throws RejectedException {
         RequestChecks.require(update.getSentSettingsBytes().size() <= MAX_SENT_SETTINGS_BYTES,
                 "the swarm's labels and settings are larger than 16 KiB: use fewer or shorter labels");
-        Cluster.Builder cluster = EncryptionKeys.requireCluster(state).toBuilder().setSentSettings(update.getSentSettings());
-        return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(), true);
+        Cluster.Builder cluster =
+                EncryptionKeys.requireCluster(state).toBuilder().setSentSettings(update.getSentSettings());
+        return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(),
+                true);
     }
 }

@@ -72,7 +72,8 @@ public final class UsageQuery {
         Map<String, List<Task>> byNode =
                 tasks.stream().filter(UsageQuery::hasProcess).collect(Collectors.groupingBy(Task::getNodeId));
         List<Node> nodes = byNode.keySet().stream().map(snapshot::node).flatMap(Optional::stream).toList();
-        Map<String, Future<CachedResponse>> responses = queryNodes(nodes.stream().filter(node -> skipReason(node).isEmpty()).toList());
+        Map<String, Future<CachedResponse>> responses =
+                queryNodes(nodes.stream().filter(node -> skipReason(node).isEmpty()).toList());
         Deadline deadline = Deadline.after(TIMEOUT);
         List<UsageReport.NodeResult> parts = new ArrayList<>();
         for (Node node : nodes) {
@@ -100,14 +101,16 @@ public final class UsageQuery {
         queries.values().removeIf(response -> response.isDone()
                 && (response.state() != Future.State.SUCCESS || response.resultNow().expiry().isExpired()));
         return nodes.stream()
-                .collect(Collectors.toMap(Node::getId, node -> queries.computeIfAbsent(node.getId(), this::startQuery)));
+                .collect(
+                        Collectors.toMap(Node::getId, node -> queries.computeIfAbsent(node.getId(), this::startQuery)));
     }
 
     /**
      * Runs the query on its own thread, because the caller that started it may leave while other callers still wait.
      */
     private Future<CachedResponse> startQuery(String nodeId) {
-        FutureTask<CachedResponse> query = new FutureTask<>(() -> new CachedResponse(queryNode(nodeId), Deadline.after(CACHE_TTL, nanoTime)));
+        FutureTask<CachedResponse> query =
+                new FutureTask<>(() -> new CachedResponse(queryNode(nodeId), Deadline.after(CACHE_TTL, nanoTime)));
         Thread.ofVirtual().name("usage-of-" + nodeId).start(query);
         return query;
     }

@@ -77,7 +77,8 @@ public final class UsageReport {
     /** Returns the totals for the cluster, per service and per node, without the individual tasks. */
     public GetUsageResponse totals() {
         return GetUsageResponse.newBuilder()
-                .setTotal(measured.stream().map(MeasuredTask::usage).reduce(Usage.getDefaultInstance(), UsageReport::plus))
+                .setTotal(measured.stream().map(MeasuredTask::usage).reduce(Usage.getDefaultInstance(),
+                        UsageReport::plus))
                 .addAllServices(totalsBy(Task::getServiceId)
                         .map(sum -> ServiceUsage.newBuilder()
                                 .setServiceId(sum.getKey())

@@ -24,7 +24,8 @@ public record DiskUsage(long logBytes, Optional<Snapshot> snapshot) {
     public record Snapshot(long logIndex, long bytes, Instant writtenAt) {}
 
     /** Measures the disk usage. Tolerates files that are created or deleted concurrently. */
-    public static DiskUsage measure(Path logDirectory, Optional<SnapshotDirectory.StoredSnapshot> newest) throws IOException {
+    public static DiskUsage measure(Path logDirectory, Optional<SnapshotDirectory.StoredSnapshot> newest)
+            throws IOException {
         long logBytes = 0;
         for (Path file : LogFiles.list(logDirectory)) {
             logBytes += sizeOrZero(file);

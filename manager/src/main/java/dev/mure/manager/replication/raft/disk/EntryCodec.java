@@ -33,7 +33,8 @@ public record EntryCodec(LogCipher cipher) {
      * @throws KeyMissingException if the entry is encrypted with a key that this member does not have
      * @throws IntegrityException if the entry fails authentication; other members may have an intact copy
      */
-    public Batch decode(ByteString bytes) throws InvalidProtocolBufferException, KeyMissingException, IntegrityException {
+    public Batch decode(ByteString bytes)
+            throws InvalidProtocolBufferException, KeyMissingException, IntegrityException {
         Envelope envelope = Envelope.parseFrom(bytes.asReadOnlyByteBuffer());
         requireSupportedFormat(envelope, ENTRY_DESCRIPTION);
         return Batch.parseFrom(cipher.open(envelope, ENTRY_DESCRIPTION));

@@ -115,7 +115,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
      */
     public boolean write(ClusterState state, TermIndex position) throws IOException {
         int startGeneration = generation();
-        StoredSnapshot target = new StoredSnapshot(position, dir().resolve("snapshot." + position.getTerm() + "_" + position.getIndex()));
+        StoredSnapshot target = new StoredSnapshot(position,
+                dir().resolve("snapshot." + position.getTerm() + "_" + position.getIndex()));
         Path temporary = target.file().resolveSibling(target.file().getFileName() + ".tmp");
         MD5Hash md5 = SnapshotFile.write(temporary, state, position, keys);
         return publish(startGeneration, temporary, target, md5);
@@ -126,7 +127,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return SnapshotFile.read(snapshot.file(), snapshot.position(), keys);
     }
 
-    private synchronized boolean publish(int startGeneration, Path temporary, StoredSnapshot target, MD5Hash md5) throws IOException {
+    private synchronized boolean publish(int startGeneration, Path temporary, StoredSnapshot target, MD5Hash md5)
+            throws IOException {
         if (generation != startGeneration) {
             Files.deleteIfExists(temporary);
             return false;
@@ -167,7 +169,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
 
     /** Returns the latest adopted snapshot. */
     public Optional<StoredSnapshot> newest() {
-        return Optional.ofNullable(adopted).map(info -> new StoredSnapshot(info.getTermIndex(), info.getFile().getPath()));
+        return Optional.ofNullable(adopted)
+                .map(info -> new StoredSnapshot(info.getTermIndex(), info.getFile().getPath()));
     }
 
     /** Returns the size of the latest adopted snapshot; 0 if there is none. */
@@ -183,7 +186,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
             return;
         }
         List<Path> old = DurableFiles.list(dir()).stream()
-                .filter(path -> position(path).filter(termIndex -> termIndex.getIndex() <= newest.getIndex()).isPresent())
+                .filter(path -> position(path).filter(termIndex -> termIndex.getIndex() <= newest.getIndex())
+                        .isPresent())
                 .sorted(Comparator.comparing((Path path) -> position(path).orElseThrow(), BY_INDEX).reversed())
                 .skip(retained)
                 .toList();

@@ -31,7 +31,8 @@ public record SnapshotPolicy(long entries, long bytes, Duration interval, long t
     }
 
     public SnapshotPolicy {
-        if (entries < 1 || bytes < 1 || interval.isNegative() || interval.isZero() || trailingEntries < 0 || retained < 1) {
+        if (entries < 1 || bytes < 1 || interval.isNegative() || interval.isZero() || trailingEntries < 0
+                || retained < 1) {
             throw new IllegalArgumentException("snapshot limits must be positive");
         }
     }

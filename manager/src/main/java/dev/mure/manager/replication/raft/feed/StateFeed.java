@@ -146,7 +146,8 @@ public final class StateFeed {
         Position before = position;
         long nanos = nanoTime.getAsLong();
         boolean keepAnchor =
-                state.clockMillis() == before.state.clockMillis() || (proposedLocally && state.clockMillis() <= before.now(nanos));
+                state.clockMillis() == before.state.clockMillis()
+                        || (proposedLocally && state.clockMillis() <= before.now(nanos));
         return keepAnchor
                 ? new Position(state, logIndex, before.anchorMillis, before.anchorNanos)
                 : new Position(state, logIndex, state.clockMillis(), nanos);

@@ -20,7 +20,8 @@ public record PeerResponses(String leader, Map<String, Duration> silence, Durati
     /** True if the member responded within the given time, or is the leader. */
     public boolean isResponsive(String peerId, Duration within) {
         return peerId.equals(leader)
-                || Optional.ofNullable(silence.get(peerId)).filter(elapsed -> elapsed.compareTo(within) <= 0).isPresent();
+                || Optional.ofNullable(silence.get(peerId)).filter(elapsed -> elapsed.compareTo(within) <= 0)
+                        .isPresent();
     }
 
     /**

@@ -25,6 +25,7 @@ public final class RemovalRule {
         return online > remaining.size() / 2
                 ? Optional.empty()
                 : Optional.of("can't remove member from the raft: this would result in a loss of quorum (" + online
-                        + " of the " + remaining.size() + " other managers " + (online == 1 ? "answers" : "answer") + ")");
+                        + " of the " + remaining.size() + " other managers " + (online == 1 ? "answers" : "answer")
+                        + ")");
     }
 }

@@ -101,7 +101,9 @@ final class PeerLogAppender extends GrpcLogAppender {
                 firstRequestNanos = OptionalLong.of(System.nanoTime());
             }
         }
-        return request == null || hasOwnConfiguration(request) ? request : request.toBuilder().setInitializing(true).build();
+        return request == null || hasOwnConfiguration(request)
+                ? request
+                : request.toBuilder().setInitializing(true).build();
     }
 
     /**
@@ -126,7 +128,8 @@ final class PeerLogAppender extends GrpcLogAppender {
         return () -> new ChunkIterator(chunks.iterator());
     }
 
-    private record ChunkIterator(Iterator<InstallSnapshotRequestProto> chunks) implements Iterator<InstallSnapshotRequestProto> {
+    private record ChunkIterator(
+            Iterator<InstallSnapshotRequestProto> chunks) implements Iterator<InstallSnapshotRequestProto> {
 
         @Override
         public boolean hasNext() {
@@ -136,7 +139,8 @@ final class PeerLogAppender extends GrpcLogAppender {
         @Override
         public InstallSnapshotRequestProto next() {
             InstallSnapshotRequestProto chunk = chunks.next();
-            boolean isMiddleChunk = chunk.getSnapshotChunk().getRequestIndex() > 0 && !chunk.getSnapshotChunk().getDone();
+            boolean isMiddleChunk =
+                    chunk.getSnapshotChunk().getRequestIndex() > 0 && !chunk.getSnapshotChunk().getDone();
             return isMiddleChunk ? chunk.toBuilder().clearLastRaftConfigurationLogEntryProto().build() : chunk;
         }
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.control.service.CreateService;
-import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ImportService;
+import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
@@ -56,7 +56,8 @@ class ArrivalTest {
 
     private void create(ServiceSpec.Builder spec, String... nodes) throws RejectedException {
         decide(new ImportService(
-                new CreateService(ID, spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE), on(nodes)));
+                new CreateService(ID, spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+                on(nodes)));
     }
 
     private void advance(Arrival.Phase phase) throws RejectedException {

@@ -34,7 +34,8 @@ import org.junit.jupiter.api.Test;
 class OverviewTest {
 
     private static Overview at(Overview known, Scenario cluster) {
-        return known.advanceTo(cluster.state(), cluster.now(), new Overview.ManagerView("m1", "m1", ManagerObservations.HEALTHY));
+        return known.advanceTo(cluster.state(), cluster.now(),
+                new Overview.ManagerView("m1", "m1", ManagerObservations.HEALTHY));
     }
 
     private static Overview of(Scenario cluster) {

@@ -9,9 +9,9 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.SubjectLookup;
 import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -88,7 +88,8 @@ class StackExplanationTest {
 
     @Test
     void aStackFromDockersClientIsFoundByItsLabel() throws Exception {
-        create(SpecSamples.redis("blog_web", "crash:1").toBuilder().addAllLabels(StackLabel.withStack(List.of(), "blog")));
+        create(SpecSamples.redis("blog_web", "crash:1").toBuilder()
+                .addAllLabels(StackLabel.withStack(List.of(), "blog")));
         shop.pass(20);
 
         assertThat(explain("blog")).isNotEmpty().allMatch(found -> found.getName().startsWith("blog_web."));
@@ -96,7 +97,8 @@ class StackExplanationTest {
 
     private void create(ServiceSpec.Builder spec) throws RejectedException {
         shop.decide(
-                new CreateService(spec.getName(), spec.build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE));
+                new CreateService(spec.getName(), spec.build(), new RequestLogin(Optional.empty()),
+                        ResolvedImage.NONE));
     }
 
     private List<Explanation> explain(String subject) throws RejectedException {

@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.service.CreateService;
+import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.RemoveService;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.NamedObject.KindCase;

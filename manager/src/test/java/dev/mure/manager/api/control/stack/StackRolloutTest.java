@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.RemoveService;
+import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.api.control.service.UpdateService;
 import dev.mure.manager.planning.ServiceLogins;

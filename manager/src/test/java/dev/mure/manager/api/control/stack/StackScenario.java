@@ -10,10 +10,10 @@ import dev.mure.manager.api.control.service.RequestLogin;
 import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.api.control.service.ServiceViews;
 import dev.mure.manager.api.control.service.UpdateService;
-import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.EffectiveTaskState;
-import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -255,7 +255,8 @@ final class StackScenario {
     private String images(Service service) {
         return state().tasksOfService(service.getId())
                 .stream()
-                .filter(task -> EffectiveTaskState.isRunning(state(), task) && EffectiveTaskState.holdsSlot(state(), task))
+                .filter(task -> EffectiveTaskState.isRunning(state(), task)
+                        && EffectiveTaskState.holdsSlot(state(), task))
                 .map(task -> state().revision(service.getId(), task.getRevision()).orElseThrow().getTask()
                         .getContainer().getImage())
                 .collect(Collectors.joining(","));

@@ -10,8 +10,8 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.TestOperator;
 import dev.mure.manager.api.common.TestTrust;
-import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
@@ -136,7 +136,8 @@ class ClientCertificatesTest {
     @ParameterizedTest
     @MethodSource("faults")
     void saysWhatIsWrong(IssueClientCertificateRequest.Builder request, String line) {
-        assertThatThrownBy(() -> issue(request, "key", 0)).isInstanceOf(RejectedException.class).hasMessageStartingWith(line);
+        assertThatThrownBy(() -> issue(request, "key", 0)).isInstanceOf(RejectedException.class)
+                .hasMessageStartingWith(line);
         assertThat(noted()).isEmpty();
     }
 

@@ -3,11 +3,11 @@ package dev.mure.manager.api.control.trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.replication.leader.DecisionResult;
-import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.mure.manager.replication.raft.TestCluster;
-import dev.mure.manager.replication.raft.TestKeys;
-import dev.mure.manager.replication.encryption.IntegrityException;
 import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.IntegrityException;
 import dev.mure.manager.replication.encryption.KeyMissingException;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.LogCipher;
+import dev.mure.manager.replication.raft.TestCluster;
+import dev.mure.manager.replication.raft.TestKeys;
 import dev.mure.manager.state.store.UnsupportedEntryException;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Envelope;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.replication.raft.TestCluster;
-import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.Batch;

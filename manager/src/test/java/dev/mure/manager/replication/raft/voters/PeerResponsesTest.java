@@ -19,7 +19,8 @@ class PeerResponsesTest {
 
     @Test
     void theLeaderAndWhoAnsweredInTimeCount() {
-        PeerResponses answers = new PeerResponses("a", Map.of("b", SECOND, "c", SECOND.plusMillis(1)), Duration.ofHours(1));
+        PeerResponses answers =
+                new PeerResponses("a", Map.of("b", SECOND, "c", SECOND.plusMillis(1)), Duration.ofHours(1));
         assertThat(answers.isResponsive("a", SECOND)).isTrue();
         assertThat(answers.isResponsive("b", SECOND)).isTrue();
         assertThat(answers.isResponsive("c", SECOND)).isFalse();

@@ -1,4 +1,4 @@
-# The schema as types, for the type checker alone.
+# Generates types from the schema, used only for type checking.
 version: v2
 plugins:
   - local: protoc-gen-es

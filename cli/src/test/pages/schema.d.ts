@@ -1,4 +1,4 @@
-// What the pages know as `mure/v1`: the JSON of the schema, so that a field which is not there is found before a browser misses it.
+// The `mure/v1` types: the schema's JSON form, so that the type checker catches unknown fields before a browser does.
 import type { MessageJsonType } from '@bufbuild/protobuf';
 import type { Control } from '../../../target/schema/mure/v1/control_pb.js';
 
@@ -14,4 +14,4 @@ type Methods = { [M in keyof typeof Control.method as Capitalize<M>]: (typeof Co
 
 export type Method = keyof Methods;
 export type Request<M extends Method> = MessageJsonType<Methods[M]['input']>;
-export type Answer<M extends Method> = MessageJsonType<Methods[M]['output']>;
+export type Response<M extends Method> = MessageJsonType<Methods[M]['output']>;

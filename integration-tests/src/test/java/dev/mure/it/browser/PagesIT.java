@@ -143,20 +143,20 @@ class PagesIT {
 
     @Test
     void followsTheTutorialByKeyboard() {
-        ann.seesHeading("Nothing runs yet.");
+        ann.seesHeading("No services yet.");
         assertThat(browser.page().url()).as("without the key").endsWith("/#/");
         create("redis", "redis:3.0.6", 3, "--update-delay 2s");
         create("cart", "cart:1.4", 1, "");
-        ann.seesHeading("All 2 services run.");
+        ann.seesHeading("All 2 services are running.");
         overviewAgreesWithTheApi();
 
         ann.types("j", "j", "k", "Enter");
         ann.seesHeading("cart runs cart:1.4");
         ann.sees(ann.panel("Logs"), "cart.1@a", "GET /items/8 200 4ms");
         ann.types("Escape");
-        ann.seesHeading("All 2 services run.");
+        ann.seesHeading("All 2 services are running.");
         ann.types("/", "r", "e", "d");
-        ann.seesHeading("1 service and 0 nodes have “red”.");
+        ann.seesHeading("1 service and 0 nodes match “red”.");
         ann.types("Enter");
         ann.seesHeading("redis runs redis:3.0.6");
 
@@ -167,17 +167,17 @@ class PagesIT {
         ann.confirms("mure service update --image redis:3.0.7 redis", "Roll out");
         ann.seesHeading("redis runs redis:3.0.7");
         assertThat(running("redis")).map(TaskView::getImage).hasSize(3).containsOnly("redis:3.0.7");
-        ann.sees(ann.panel("Revisions"), "2 current, ran well", "image 3.0.6 → 3.0.7");
+        ann.sees(ann.panel("Revisions"), "2 current, stable", "image 3.0.6 → 3.0.7");
 
         ann.presses(head, "Scale");
         dialog.getByLabel("Tasks").fill("many");
-        ann.sees(dialog, "It takes a whole number from 0 on.");
+        ann.sees(dialog, "Enter a whole number, 0 or greater.");
         ann.types("Escape");
         assertThat(ann.at(".head button:focus")).hasText("Scale");
         ann.types("Enter");
         dialog.getByLabel("Tasks").fill("5");
         ann.confirms("mure service scale redis=5", "Start 2 more");
-        ann.sees(head, "5 of 5 tasks run");
+        ann.sees(head, "5 of 5 tasks running");
         tasksAgreeWithTheApi("redis");
 
         mure("service rm redis");
@@ -197,7 +197,7 @@ class PagesIT {
         create("cart", "cart:1.4", 3, "--reserve-memory 256M");
         create("db", "db:17", 1, "--reserve-memory 2G");
         create("mailer", "mailer:1.4", 1, "");
-        ann.seesHeading("All 7 services run.");
+        ann.seesHeading("All 7 services are running.");
         create("reports", "api:4.2", 2, "--reserve-memory 4096G");
         mure("service update -d --image checkout:2.1 checkout");
         mure("service update -d --image search:5.1 search");
@@ -206,8 +206,8 @@ class PagesIT {
         ann.goesTo("#/");
         ann.sees(ann.row("Broken", "search"), "IndexError: index format 7");
         ann.sees(ann.row("Broken", "reports"), "0/2", "no suitable node");
-        ann.sees(ann.row("Waits for you", "checkout"), "canary");
-        ann.seesHeading("2 things are broken, 1 waits for you.");
+        ann.sees(ann.row("Waiting for you", "checkout"), "canary");
+        ann.seesHeading("2 things are broken, 1 is waiting for you.");
         ann.sees(head, "In use: ");
         ann.photographs("overview");
         ann.findsItAccessible("overview");
@@ -227,7 +227,7 @@ class PagesIT {
         ann.findsItAccessible("dialog");
         ann.photographs("plan");
         ann.confirms("mure service update --image web:1.10.0 web", "Roll out");
-        ann.seesHeading("web waits for you at its canary: 2 of 12 run web:1.10.0");
+        ann.seesHeading("web is waiting for you at its canary: 2 of 12 run web:1.10.0");
         assertThat(ann.at(".tile.runs")).hasCount(2);
         assertThat(ann.at(".gate.waits")).hasCount(1);
         ann.findsItAccessible("canary");
@@ -239,17 +239,17 @@ class PagesIT {
     }
 
     private void promotesTheCanary() {
-        ann.presses(ann.row("Waits for you", "checkout"), "Promote");
+        ann.presses(ann.row("Waiting for you", "checkout"), "Promote");
         ann.sees(dialog, "In this order");
         ann.confirms("mure rollout promote checkout", "Promote");
-        ann.sees(ann.row("Runs", "checkout"), "2.1");
+        ann.sees(ann.row("Running", "checkout"), "2.1");
         assertThat(service("checkout").getRollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
     }
 
     private void rollsBackTheBrokenImage() {
-        ann.row("Broken", "search").locator(".says").click();
+        ann.row("Broken", "search").locator(".status").click();
         ann.seesHeading("search is paused after a failure: 0 of 3 run search:5.1");
-        ann.sees(ann.at(".troubles"), "non-zero exit (3)", "reading /etc/search/index.yaml");
+        ann.sees(ann.at(".problems"), "non-zero exit (3)", "reading /etc/search/index.yaml");
         ann.findsItAccessible("failure");
         browser.show(Browser.DESKTOP, true);
         ann.photographs("failure");
@@ -264,19 +264,19 @@ class PagesIT {
 
     private void drainsANode() {
         ann.goesTo("#/");
-        ann.sees(ann.row("Runs", "web"), "1.10.0");
+        ann.sees(ann.row("Running", "web"), "1.10.0");
         ann.at("[data-node=a2] a").click();
         long tasks = running().stream().filter(view -> view.getNodeName().equals("a2")).count();
         ann.seesHeading("a2 is ready, with " + tasks + " tasks");
-        ann.sees(ann.panel("Room"), "left", "in use");
+        ann.sees(ann.panel("Capacity"), "free", "in use");
         ann.findsItAccessible("node");
         ann.presses(head, "Drain");
         ann.sees(dialog, tasks + " tasks have to leave", "To a1");
         ann.confirms("mure node update --availability drain a2", "Drain");
         ann.seesHeading("a2 is drained, with no tasks");
         eventually(() -> assertThat(running()).map(TaskView::getNodeName).doesNotContain("a2"));
-        ann.presses(head, "Use again");
-        ann.confirms("mure node update --availability active a2", "Use again");
+        ann.presses(head, "Activate");
+        ann.confirms("mure node update --availability active a2", "Activate");
         ann.seesHeading("a2 is ready, with .*");
         assertThat(cluster.control().nodes())
                 .allMatch(it -> it.getNode().getAvailability() == Node.Availability.ACTIVE);
@@ -290,9 +290,9 @@ class PagesIT {
         ann.goesTo("#/services/cart");
         ann.seesHeading("cart runs cart:1.4");
         ann.presses(head, "Restart");
-        ann.sees(dialog, "Each task is replaced by an equal one.");
+        ann.sees(dialog, "Each task is replaced by an identical one.");
         ann.confirms("mure service update --force cart", "Restart");
-        ann.seesHeading("cart moves to cart:1.4: 1 of 3");
+        ann.seesHeading("cart is updating to cart:1.4: 1 of 3");
 
         ann.presses(head, "Pause");
         ann.confirms("mure rollout pause cart", "Pause");
@@ -317,7 +317,7 @@ class PagesIT {
         cluster.forget(gone);
         ann.presses(head, "Remove");
         ann.sees(dialog, "This can't be undone.");
-        ann.confirms("mure node rm a4", "Remove for good");
+        ann.confirms("mure node rm a4", "Remove permanently");
         assertThat(cluster.control().nodes()).map(it -> it.getNode().getName()).doesNotContain("a4");
     }
 
@@ -327,17 +327,17 @@ class PagesIT {
         ManagerNode leader = cluster.awaitLeader();
         try (RunningUi atLeader = RunningUi.start(cluster.cli(leader.host() + "," + cluster.hosts()))) {
             browser.open(atLeader.address());
-            ann.seesHeading("The one service runs.");
+            ann.seesHeading("1 service is running.");
             browser.evaluate("window.neverReloaded = true");
             leader.kill();
             mure("service scale -d cart=3");
-            ann.sees(ann.at("[data-manager=" + cluster.awaitLeader().name() + "]"), "leads");
+            ann.sees(ann.at("[data-manager=" + cluster.awaitLeader().name() + "]"), "(leader)");
             overviewAgreesWithTheApi();
 
             ann.at("[data-service=cart] a").click();
-            ann.sees(head, "3 of 3 tasks run");
+            ann.sees(head, "3 of 3 tasks running");
             cluster.follower().kill();
-            ann.sees(ann.at(".outage"), "2 of 3 managers", "What you see is from");
+            ann.sees(ann.at(".outage"), "2 of 3 managers", "Showing data from");
             assertThat(head.getByText("Scale")).isDisabled();
             ann.findsItAccessible("outage");
             ann.goesTo("#/");
@@ -349,10 +349,10 @@ class PagesIT {
             ann.presses(head, "Scale");
             dialog.getByLabel("Tasks").fill("1");
             ann.confirms("mure service scale cart=1", "Stop 2");
-            ann.sees(head, "1 of 1 task runs");
+            ann.sees(head, "1 of 1 task running");
             assertThat(browser.evaluate("window.neverReloaded")).isEqualTo(true);
         }
-        ann.sees(ann.at(".outage"), "'mure ui' does not answer");
+        ann.sees(ann.at(".outage"), "'mure ui' is not responding");
     }
 
     @Test
@@ -375,7 +375,7 @@ class PagesIT {
         ann.findsItAccessible("stack");
 
         ann.at("nav >> text=Events").click();
-        ann.sees(ann.panel("Events"), "shop_db was made");
+        ann.sees(ann.panel("Events"), "shop_db was created");
         carol.run("service", "scale", "-d", "shop_api=3").succeeded();
         ann.sees(ann.at(".events tr:has(.changes)").first(), "shop_api", "replicas 2 → 3", "carol");
         ann.findsItAccessible("events");
@@ -438,9 +438,9 @@ class PagesIT {
         ann.findsItAccessible("shell");
         ann.types("Control+c");
         browser.page().keyboard().type("exit 7\n");
-        ann.sees(ann.at(".shell"), "It ended with exit code 7.");
+        ann.sees(ann.at(".shell"), "Exited with code 7.");
 
-        ann.presses(ann.at(".shell"), "Open again");
+        ann.presses(ann.at(".shell"), "Reopen");
         browser.page().keyboard().type("echo process $$.\n");
         assertThat(screen).containsText(Pattern.compile("process \\d+\\."));
         long process = Long.parseLong(screen.innerText().replaceAll("(?s).*process (\\d+)\\..*", "$1"));
@@ -456,12 +456,12 @@ class PagesIT {
         ann.sees(ann.row("Broken", "odd"), MARKUP);
         hasNoMarkup();
         ann.goesTo("#/services/odd");
-        ann.sees(ann.at(".troubles"), MARKUP);
+        ann.sees(ann.at(".problems"), MARKUP);
         ann.sees(ann.panel("Logs"), MARKUP);
-        ann.sees(ann.panel("How it is set"), "note=" + MARKUP);
+        ann.sees(ann.panel("Configuration"), "note=" + MARKUP);
         hasNoMarkup();
         ann.goesTo("#/nodes/a1");
-        ann.sees(ann.panel("Machine"), "rack=" + MARKUP);
+        ann.sees(ann.panel("Host"), "rack=" + MARKUP);
         hasNoMarkup();
         // No service can be called so, but a link can say that one is.
         ann.goesTo("#/services/" + MARKUP.replace("/", "%2F"));
@@ -478,6 +478,6 @@ class PagesIT {
     void showsNothingWithoutTheKey() {
         browser.evaluate("localStorage.clear()");
         browser.open(ui.address().replaceAll("#.*", "#key=guessed"));
-        ann.seesHeading("These pages need their key.");
+        ann.seesHeading("The web UI requires its access key.");
     }
 }

@@ -1,10 +1,10 @@
-// Where a page is. All stands behind `#`, and nothing in an address does anything by itself: any site can link to one.
+// Hash-based routing. A URL never triggers an action, because any site can link to it.
 import { useLayoutEffect, useState } from './preact.js';
 
 /** @param {'services' | 'nodes' | 'stacks' | 'shell'} kind @param {string | undefined} name */
-export const addressOf = (kind, name) => `#/${kind}/${encodeURIComponent(name ?? '')}`;
+export const routeTo = (kind, name) => `#/${kind}/${encodeURIComponent(name ?? '')}`;
 
-function current() {
+function currentRoute() {
   const [, kind = '', name = ''] = location.hash.split('/');
   try {
     return { kind, name: decodeURIComponent(name) };
@@ -14,23 +14,23 @@ function current() {
 }
 
 export function useRoute() {
-  const [route, setRoute] = useState(current);
+  const [route, setRoute] = useState(currentRoute);
   useLayoutEffect(() => {
-    const changed = () => {
-      // An address of another run of `mure ui` was pasted.
+    const onHashChange = () => {
+      // The user pasted the URL of another `mure ui` process.
       if (location.hash.startsWith('#key=')) location.reload();
-      else if (!history.state) history.replaceState({ fromOurs: true }, '');
-      setRoute(current());
+      else if (!history.state) history.replaceState({ hasInAppHistory: true }, '');
+      setRoute(currentRoute());
     };
-    if (!history.state) history.replaceState({ fromOurs: false }, '');
-    addEventListener('hashchange', changed);
-    return () => removeEventListener('hashchange', changed);
+    if (!history.state) history.replaceState({ hasInAppHistory: false }, '');
+    addEventListener('hashchange', onHashChange);
+    return () => removeEventListener('hashchange', onHashChange);
   }, []);
   return route;
 }
 
-/** Never out of the pages. */
+/** Navigates back without leaving the web UI. */
 export function goBack() {
-  if (history.state?.fromOurs) history.back();
-  else if (current().kind) location.hash = '#/';
+  if (history.state?.hasInAppHistory) history.back();
+  else if (currentRoute().kind) location.hash = '#/';
 }

@@ -1,24 +1,24 @@
-// The cluster's two clocks, carried on by the time that passes here: the browser's own may be wrong.
+// The cluster's state clock and wall clock, advanced by locally elapsed time, because the browser's clock may be wrong.
 import { useEffect, useState } from '../preact.js';
 
-let stateAtStart = 0;
-let wallAtStart = performance.timeOrigin;
+let stateClockOffset = 0;
+let wallClockOffset = performance.timeOrigin;
 
-/** @param {{clockMillis?: string, now?: string}} answer */
+/** @param {{clockMillis?: string, now?: string}} response */
 export function setClocks({ clockMillis, now }) {
-  if (clockMillis) stateAtStart = Number(clockMillis) - performance.now();
-  if (now) wallAtStart = Date.parse(now) - performance.now();
+  if (clockMillis) stateClockOffset = Number(clockMillis) - performance.now();
+  if (now) wallClockOffset = Date.parse(now) - performance.now();
 }
 
-export const stateNow = () => stateAtStart + performance.now();
+export const stateNow = () => stateClockOffset + performance.now();
 
-export const wallNow = () => wallAtStart + performance.now();
+export const wallNow = () => wallClockOffset + performance.now();
 
-/** Has a component drawn anew as time passes. @param {number} millis */
-export function useTick(millis) {
+/** Re-renders the component periodically. @param {number} intervalMs */
+export function useTick(intervalMs) {
   const [, setTicks] = useState(0);
   useEffect(() => {
-    const timer = setInterval(() => setTicks((ticks) => ticks + 1), millis);
+    const timer = setInterval(() => setTicks((ticks) => ticks + 1), intervalMs);
     return () => clearInterval(timer);
-  }, [millis]);
+  }, [intervalMs]);
 }

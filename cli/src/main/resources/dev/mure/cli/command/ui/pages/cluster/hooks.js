@@ -1,149 +1,149 @@
-// How components get what the cluster says.
+// Hooks that provide cluster data to components.
 /** @import * as v1 from 'mure/v1' */
 /** @import { CallError } from './api.js' */
 import { createContext, useContext, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
-import { call, errorOf, STALE } from './api.js';
+import { call, STALE, toCallError } from './api.js';
 import { setClocks, wallNow } from './clock.js';
-import { follow, pause, visible } from './follow.js';
-import { clusterAfter, serviceAfter } from './pictures.js';
+import { applyClusterUpdate, applyServiceUpdate } from './snapshots.js';
+import { sleep, subscribe, whenVisible } from './subscribe.js';
 
-/** An election is over sooner, and is nothing to tell people of. */
-const UNMENTIONED = 2000;
-/** Managers say something three times as often. */
-const SILENCE = 6000;
-/** After so long without a leader another manager is asked: this one may be cut off from the rest. */
-const WITHOUT_LEADER = 5000;
-const BETWEEN_LOADS = 1000;
+/** Shorter outages are not shown: a leader election takes less time and is not worth reporting. */
+const OUTAGE_GRACE_MS = 2000;
+/** Three times the interval of the managers' keep-alive messages. */
+const IDLE_TIMEOUT_MS = 6000;
+/** Time without a leader before failing over: the current manager may be partitioned from the others. */
+const NO_LEADER_TIMEOUT_MS = 5000;
+const MIN_QUERY_INTERVAL_MS = 1000;
 
-/** @typedef {{why: string, pictureOf?: number}} Outage the wall time of the last picture that was sure, if there was one */
+/** @typedef {{reason: string, snapshotTime?: number}} Outage `snapshotTime` is the wall time of the last up-to-date snapshot, if any */
 
 /**
- * @typedef {object} Surroundings
- * @property {boolean} admin
+ * @typedef {object} AppContextValue
+ * @property {boolean} isAdmin
  * @property {Outage} [outage]
  * @property {(outage: Outage | undefined) => void} setOutage
- * @property {(action: import('../deeds/deeds.js').Action) => void} ask opens its dialog
- * @property {string[]} flags with which a command talks to the same managers
+ * @property {(action: import('../actions/definitions.js').Action) => void} openDialog opens the action's dialog
+ * @property {string[]} flags the CLI flags that connect a command to the same managers
  */
 
-export const App = createContext(/** @type {Surroundings} */ ({}));
+export const AppContext = createContext(/** @type {AppContextValue} */ ({}));
 
 /**
- * The stream that a page lives by: whether it comes is whether the page is live.
+ * Subscribes to the page's main stream, whose health determines whether the page is shown as live.
  * @template {'WatchCluster' | 'WatchService'} M
- * @template Picture
+ * @template Snapshot
  * @param {M} method @param {v1.Request<M>} request
- * @param {(before: Picture | undefined, message: v1.Answer<M>) => Picture} after
+ * @param {(previous: Snapshot | undefined, message: v1.Response<M>) => Snapshot} reduce
  */
-function useLive(method, request, after) {
-  const { setOutage } = useContext(App);
-  const [seen, setSeen] = useState(/** @type {{picture?: Picture, missing?: string}} */ ({}));
-  // Before the first paint, which the answer need not wait for.
+function useSnapshot(method, request, reduce) {
+  const { setOutage } = useContext(AppContext);
+  const [state, setState] = useState(/** @type {{snapshot?: Snapshot, notFound?: string}} */ ({}));
+  // A layout effect, so that the request does not wait for the first paint.
   useLayoutEffect(() => {
-    /** @type {Picture | undefined} */
-    let picture;
+    /** @type {Snapshot | undefined} */
+    let snapshot;
     /** @type {number | undefined} */
-    let pictureOf;
+    let snapshotTime;
     let openedAt = 0;
-    let troubledAt = 0;
+    let outageStartedAt = 0;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
-    /** @param {string | undefined} why */
-    const report = (why) => {
+    /** @param {string | undefined} reason */
+    const reportOutage = (reason) => {
       clearTimeout(timer);
-      troubledAt = why ? troubledAt || performance.now() : 0;
-      if (why) timer = setTimeout(() => setOutage({ why, pictureOf }), troubledAt + UNMENTIONED - performance.now());
+      outageStartedAt = reason ? outageStartedAt || performance.now() : 0;
+      if (reason) timer = setTimeout(() => setOutage({ reason, snapshotTime }), outageStartedAt + OUTAGE_GRACE_MS - performance.now());
       else setOutage(undefined);
     };
-    const stop = follow(method, {
-      silence: SILENCE,
+    const unsubscribe = subscribe(method, {
+      idleTimeout: IDLE_TIMEOUT_MS,
       request() {
         openedAt = performance.now();
         return request;
       },
-      take(message) {
+      onMessage(message) {
         /** @type {v1.WatchClusterResponseJson | v1.ServiceProgressJson} */
         const { more, stale, staleness, clockMillis, now } = message;
         setClocks({ clockMillis, now });
-        picture = after(picture, message);
-        if (!more) setSeen({ picture });
-        pictureOf = stale ? Date.parse(staleness?.noLeaderSince ?? '') || pictureOf : wallNow();
-        report(stale ? staleness?.reason || 'no manager leads' : undefined);
-        return stale && performance.now() - Math.max(openedAt, troubledAt) > WITHOUT_LEADER && 'elsewhere';
+        snapshot = reduce(snapshot, message);
+        if (!more) setState({ snapshot });
+        snapshotTime = stale ? Date.parse(staleness?.noLeaderSince ?? '') || snapshotTime : wallNow();
+        reportOutage(stale ? staleness?.reason || 'the cluster has no leader' : undefined);
+        return stale && performance.now() - Math.max(openedAt, outageStartedAt) > NO_LEADER_TIMEOUT_MS && 'failover';
       },
-      broke({ code, message }) {
-        if (code === 'not_found') setSeen({ missing: message });
-        if (code === 'unimplemented') report('these pages need managers of a newer version');
-        else report(code === 'not_found' ? undefined : message);
+      onError({ code, message }) {
+        if (code === 'not_found') setState({ notFound: message });
+        if (code === 'unimplemented') reportOutage('the web UI requires a newer manager version');
+        else reportOutage(code === 'not_found' ? undefined : message);
       },
     });
     return () => {
-      stop();
+      unsubscribe();
       clearTimeout(timer);
     };
   }, [JSON.stringify(request)]);
-  return seen;
+  return state;
 }
 
-export const useCluster = () => useLive('WatchCluster', {}, clusterAfter).picture;
+export const useCluster = () => useSnapshot('WatchCluster', {}, applyClusterUpdate).snapshot;
 
 /** @param {string} service */
-export const useService = (service) => useLive('WatchService', { service, changes: true, ...STALE }, serviceAfter);
+export const useService = (service) => useSnapshot('WatchService', { service, changes: true, ...STALE }, applyServiceUpdate);
 
 /**
- * Asks when something in `reasons` is another, one call at a time. The last answer stays meanwhile, and a failure is tried again.
+ * Calls `load` whenever `deps` change, one call at a time. Keeps the previous data while loading, and retries if unavailable.
  * @template T
- * @param {(signal: AbortSignal) => Promise<T> | undefined} load @param {unknown[]} reasons
+ * @param {(signal: AbortSignal) => Promise<T> | undefined} load @param {unknown[]} deps
  */
-export function useLoad(load, reasons) {
-  const [loaded, setLoaded] = useState(/** @type {{answer?: T, error?: CallError}} */ ({}));
-  const work = useRef({ load, due: false, busy: false, over: new AbortController() }).current;
-  work.load = load;
+export function useQuery(load, deps) {
+  const [result, setResult] = useState(/** @type {{data?: T, error?: CallError}} */ ({}));
+  const task = useRef({ load, dirty: false, running: false, controller: new AbortController() }).current;
+  task.load = load;
   async function run() {
-    work.due = true;
-    if (work.busy) return;
-    work.busy = true;
-    while (work.due && !work.over.signal.aborted) {
-      work.due = false;
+    task.dirty = true;
+    if (task.running) return;
+    task.running = true;
+    while (task.dirty && !task.controller.signal.aborted) {
+      task.dirty = false;
       try {
-        const asked = work.load(work.over.signal);
-        setLoaded({ answer: await asked });
-        if (!asked) continue;
-      } catch (thrown) {
-        const error = errorOf(thrown);
-        work.due ||= error.code === 'unavailable';
-        if (!work.over.signal.aborted) setLoaded(({ answer }) => ({ answer, error }));
+        const pending = task.load(task.controller.signal);
+        setResult({ data: await pending });
+        if (!pending) continue;
+      } catch (cause) {
+        const error = toCallError(cause);
+        task.dirty ||= error.code === 'unavailable';
+        if (!task.controller.signal.aborted) setResult(({ data }) => ({ data, error }));
       }
-      await pause(BETWEEN_LOADS);
-      await visible();
+      await sleep(MIN_QUERY_INTERVAL_MS);
+      await whenVisible();
     }
-    work.busy = false;
+    task.running = false;
   }
-  useEffect(() => void run(), reasons);
-  useEffect(() => () => work.over.abort(), []);
-  return loaded;
+  useEffect(() => void run(), deps);
+  useEffect(() => () => task.controller.abort(), []);
+  return result;
 }
 
 /**
- * What tasks really use. Nodes measure when they are asked, so it is asked rarely; nothing where managers can't tell.
- * @param {v1.GetUsageRequestJson} request @param {number} tasks how many there are to measure
+ * Polls actual resource usage, infrequently because nodes measure on demand. Undefined if the managers cannot report it.
+ * @param {v1.GetUsageRequestJson} request @param {number} taskCount the number of tasks to measure
  */
-export function useUsage(request, tasks) {
+export function useUsage(request, taskCount) {
   const [usage, setUsage] = useState(/** @type {v1.GetUsageResponseJson | undefined} */ (undefined));
-  const period = tasks > 500 ? 60_000 : 5000;
+  const intervalMs = taskCount > 500 ? 60_000 : 5000;
   useEffect(() => {
-    const over = new AbortController();
+    const controller = new AbortController();
     async function run() {
-      while (!over.signal.aborted) {
-        const answer = await call('GetUsage', request, over.signal).catch(() => undefined);
-        if (!over.signal.aborted) setUsage(answer);
-        await pause(period);
-        await visible();
+      while (!controller.signal.aborted) {
+        const response = await call('GetUsage', request, controller.signal).catch(() => undefined);
+        if (!controller.signal.aborted) setUsage(response);
+        await sleep(intervalMs);
+        await whenVisible();
       }
     }
     void run();
-    return () => over.abort();
-  }, [JSON.stringify(request), period]);
+    return () => controller.abort();
+  }, [JSON.stringify(request), intervalMs]);
   return usage;
 }
 

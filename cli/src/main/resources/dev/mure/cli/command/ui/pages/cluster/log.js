@@ -1,19 +1,19 @@
-// The last lines of a log of many tasks, and the places from which it goes on at another manager.
+// Buffers the latest log lines of many tasks, with each task's position for resuming on another manager.
 /** @import * as v1 from 'mure/v1' */
-import { bytesOf } from './api.js';
+import { decodeBase64 } from './api.js';
 
-const KEPT_LINES = 2000;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: what programs say to terminals is what is taken out
-const FOR_TERMINALS = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|[\x00-\x08\x0a-\x1f\x7f]/g;
+const MAX_LINES = 2000;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to strip terminal control sequences
+const CONTROL_SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|[\x00-\x08\x0a-\x1f\x7f]/g;
 
-/** @typedef {{key: number, source: string, text: string, at?: string, trouble?: boolean}} Line */
+/** @typedef {{key: number, source: string, text: string, at?: string, isError?: boolean}} Line */
 
-export class Log {
+export class LogBuffer {
   /** @type {Line[]} */
   lines = [];
   /** @type {Map<string, {name: string, decoder: TextDecoder, position?: v1.LogPositionJson}>} */
   #tasks = new Map();
-  #count = 0;
+  #nextKey = 0;
 
   /** @returns {v1.ReadLogJson[]} */
   received() {
@@ -21,20 +21,20 @@ export class Log {
   }
 
   /** @param {v1.ReadLogsResponseJson} message */
-  take({ source, log, trouble }) {
+  append({ source, log, trouble }) {
     if (source?.taskId && !this.#tasks.has(source.taskId)) {
       const name = `${source.serviceName}${source.slot ? `.${source.slot}` : ''}@${source.nodeName}`;
       this.#tasks.set(source.taskId, { name, decoder: new TextDecoder() });
     }
-    if (trouble) this.lines.push({ key: this.#count++, source: 'mure', text: trouble, trouble: true });
+    if (trouble) this.lines.push({ key: this.#nextKey++, source: 'mure', text: trouble, isError: true });
     const task = this.#tasks.get(log?.taskId ?? '');
     if (!task) return;
-    for (const { at, number, text: piece } of log?.log?.lines ?? []) {
-      const text = task.decoder.decode(bytesOf(piece), { stream: true }).replace(FOR_TERMINALS, '');
-      this.lines.push({ key: this.#count++, source: task.name, text, at });
+    for (const { at, number, text: encoded } of log?.log?.lines ?? []) {
+      const text = task.decoder.decode(decodeBase64(encoded), { stream: true }).replace(CONTROL_SEQUENCES, '');
+      this.lines.push({ key: this.#nextKey++, source: task.name, text, at });
       task.position = { at, number };
     }
     task.position = log?.log?.caughtUp ?? task.position;
-    this.lines.splice(0, this.lines.length - KEPT_LINES);
+    this.lines.splice(0, this.lines.length - MAX_LINES);
   }
 }

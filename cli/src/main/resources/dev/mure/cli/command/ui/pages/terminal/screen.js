@@ -1,46 +1,46 @@
-// What a program that takes us for xterm has put on the screen: enough for shells, editors, pagers and top. Pure.
-/** @import { Look } from './looks.js' */
-import { lookAfter } from './looks.js';
+// A minimal xterm screen emulator, sufficient for shells, editors, pagers and top. No DOM access or I/O.
+/** @import { Attributes } from './attributes.js' */
+import { applySgr } from './attributes.js';
 
-/** @typedef {{text: string, look: Look}} Place the second half of a wide character has no text */
-/** @typedef {{key: number, places: Place[], version: number}} Line */
+/** @typedef {{text: string, attributes: Attributes}} Cell the second half of a wide character has no text */
+/** @typedef {{key: number, cells: Cell[], version: number}} Line */
 
-const KEPT_LINES = 1000;
-/** A sequence that is longer is none. */
-const LONGEST_SEQUENCE = 4096;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are the language of terminals
+const MAX_SCROLLBACK = 1000;
+/** Longer unterminated sequences are treated as invalid. */
+const MAX_SEQUENCE_LENGTH = 4096;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
 const SEQUENCE = /\x1b(?:\[([<-?]?)([\d;:]*)([ -/]*[@-~])|[\]P^_X][^\x07\x1b]*(?:\x07|\x1b\\)|([ -/]+[0-~]|(?![[\]P^_X])[0-~]))/y;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: as above
-const BEGUN = /\x1b(?:\[[0-?]*[ -/]*|[\]P^_X][^\x07\x1b]*\x1b?|[ -/]*)$/y;
+const PARTIAL_SEQUENCE = /\x1b(?:\[[0-?]*[ -/]*|[\]P^_X][^\x07\x1b]*\x1b?|[ -/]*)$/y;
 const WIDE = /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\uff00-\uff60\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}]/u;
-/** Such as ✅. The two letters of a flag take a column each. */
+/** Wide emoji such as ✅. The two regional indicators of a flag take one column each. */
 const EMOJI = /(?!\p{Regional_Indicator})\p{Emoji_Presentation}/u;
-/** For `j` to `x` in DEC's set of lines. */
-const BOXES = '┘┐┌└┼⎺⎻─⎼⎽├┤┴┬│';
+/** The DEC line-drawing characters for `j` to `x`. */
+const LINE_DRAWING = '┘┐┌└┼⎺⎻─⎼⎽├┤┴┬│';
 
 export class Screen {
-  /** What has scrolled out at the top. @type {Line[]} */
-  history = [];
+  /** Lines that have scrolled off the top. @type {Line[]} */
+  scrollback = [];
   /** @type {Line[]} */
   lines = [];
   x = 0;
   y = 0;
-  /** DEC's private modes that are on: 1 application keys, 7 wrapping, 25 the cursor, 2004 bracketed paste. */
+  /** Enabled DEC private modes: 1 application cursor keys, 7 auto-wrap, 25 visible cursor, 2004 bracketed paste. */
   modes = new Set([7, 25]);
-  /** @type {Look} */
-  #look = {};
-  /** The usual screen, while a program has the other one. @type {Line[] | undefined} */
-  #aside;
-  #saved = { x: 0, y: 0, look: this.#look };
-  #top = 0;
-  #bottom = 0;
-  #inserting = false;
-  #boxes = false;
-  #last = ' ';
-  #begun = '';
-  #keys = 0;
+  /** @type {Attributes} */
+  #attributes = {};
+  /** The primary screen, saved while the alternate screen is active. @type {Line[] | undefined} */
+  #primaryLines;
+  #savedCursor = { x: 0, y: 0, attributes: this.#attributes };
+  #scrollTop = 0;
+  #scrollBottom = 0;
+  #insertMode = false;
+  #lineDrawing = false;
+  #lastCharacter = ' ';
+  #pending = '';
+  #nextKey = 0;
 
-  /** @param {number} rows @param {number} columns @param {(text: string) => void} reply takes the answers to a program's questions */
+  /** @param {number} rows @param {number} columns @param {(text: string) => void} reply sends responses to the program's queries */
   constructor(rows, columns, reply) {
     this.rows = rows;
     this.columns = columns;
@@ -52,63 +52,63 @@ export class Screen {
   resize(rows, columns) {
     this.rows = rows;
     this.columns = columns;
-    const over = Math.max(0, this.y + 1 - rows);
-    this.#remember(this.lines.splice(0, over));
-    this.y -= over;
-    for (const lines of [this.lines, this.#aside ?? []]) {
+    const overflow = Math.max(0, this.y + 1 - rows);
+    this.#addToScrollback(this.lines.splice(0, overflow));
+    this.y -= overflow;
+    for (const lines of [this.lines, this.#primaryLines ?? []]) {
       lines.push(...this.#blankLines(rows - lines.length));
       lines.length = rows;
     }
-    [this.#top, this.#bottom] = [0, rows - 1];
+    [this.#scrollTop, this.#scrollBottom] = [0, rows - 1];
     this.#moveTo(this.x, this.y);
   }
 
-  /** @param {string} more may end in the middle of a sequence */
-  write(more) {
-    const text = this.#begun + more;
-    this.#begun = '';
-    for (let at = 0; at < text.length; ) {
-      const character = String.fromCodePoint(text.codePointAt(at) ?? 0);
-      SEQUENCE.lastIndex = BEGUN.lastIndex = at;
+  /** @param {string} chunk may end in the middle of a sequence */
+  write(chunk) {
+    const text = this.#pending + chunk;
+    this.#pending = '';
+    for (let offset = 0; offset < text.length; ) {
+      const character = String.fromCodePoint(text.codePointAt(offset) ?? 0);
+      SEQUENCE.lastIndex = PARTIAL_SEQUENCE.lastIndex = offset;
       const sequence = character === '\x1b' ? SEQUENCE.exec(text) : null;
       if (sequence) {
-        const [, kind, numbers = '', final, short] = sequence;
-        if (final) this.#control(kind + final, numbers.split(/[;:]/).map(Number));
-        else if (short) this.#escape(short);
-      } else if (character === '\x1b' && BEGUN.test(text) && text.length - at < LONGEST_SEQUENCE) {
-        this.#begun = text.slice(at);
+        const [, prefix, params = '', final, escapeCode] = sequence;
+        if (final) this.#handleCsi(prefix + final, params.split(/[;:]/).map(Number));
+        else if (escapeCode) this.#handleEscape(escapeCode);
+      } else if (character === '\x1b' && PARTIAL_SEQUENCE.test(text) && text.length - offset < MAX_SEQUENCE_LENGTH) {
+        this.#pending = text.slice(offset);
         return;
-      } else if (/\p{Cc}/u.test(character)) this.#escape(character);
-      else this.#put(character);
-      at += (sequence?.[0] ?? character).length;
+      } else if (/\p{Cc}/u.test(character)) this.#handleEscape(character);
+      else this.#print(character);
+      offset += (sequence?.[0] ?? character).length;
     }
   }
 
   /** @param {number} count */
   #blanks(count) {
-    const blank = { text: ' ', look: this.#look.paper ? { paper: this.#look.paper } : PLAIN };
-    return /** @type {Place[]} */ (Array(Math.max(0, count)).fill(blank));
+    const blank = { text: ' ', attributes: this.#attributes.background ? { background: this.#attributes.background } : DEFAULT_ATTRIBUTES };
+    return /** @type {Cell[]} */ (Array(Math.max(0, count)).fill(blank));
   }
 
   /** @param {number} count @returns {Line[]} */
   #blankLines(count) {
-    return Array.from({ length: Math.max(0, count) }, () => ({ key: this.#keys++, places: this.#blanks(this.columns), version: 0 }));
+    return Array.from({ length: Math.max(0, count) }, () => ({ key: this.#nextKey++, cells: this.#blanks(this.columns), version: 0 }));
   }
 
-  /** The places of a line that is about to change. */
-  #places(y = this.y) {
+  /** Returns a line's cells for modification, and marks the line as changed. */
+  #editLine(y = this.y) {
     const line = /** @type {Line} */ (this.lines[y]);
     line.version++;
-    line.places.push(...this.#blanks(this.columns - line.places.length));
-    line.places.length = this.columns;
-    return line.places;
+    line.cells.push(...this.#blanks(this.columns - line.cells.length));
+    line.cells.length = this.columns;
+    return line.cells;
   }
 
   /** @param {Line[]} lines */
-  #remember(lines) {
-    if (this.#aside) return;
-    this.history.push(...lines);
-    this.history.splice(0, this.history.length - KEPT_LINES);
+  #addToScrollback(lines) {
+    if (this.#primaryLines) return;
+    this.scrollback.push(...lines);
+    this.scrollback.splice(0, this.scrollback.length - MAX_SCROLLBACK);
   }
 
   /** @param {number} x @param {number} y */
@@ -117,28 +117,28 @@ export class Screen {
     this.y = Math.max(0, Math.min(this.rows - 1, y));
   }
 
-  /** Of the lines from `top` to the region's end. @param {number} top @param {number} count upwards; below 0 downwards */
+  /** Scrolls from `top` to the end of the scroll region. @param {number} top @param {number} count positive is up, negative is down */
   #scroll(top, count) {
-    const many = Math.min(Math.abs(count), this.#bottom + 1 - top);
-    const [out, into] = count > 0 ? [top, this.#bottom + 1 - many] : [this.#bottom + 1 - many, top];
-    const gone = this.lines.splice(out, many);
-    this.lines.splice(into, 0, ...this.#blankLines(many));
-    return gone;
+    const amount = Math.min(Math.abs(count), this.#scrollBottom + 1 - top);
+    const [removeAt, insertAt] = count > 0 ? [top, this.#scrollBottom + 1 - amount] : [this.#scrollBottom + 1 - amount, top];
+    const removed = this.lines.splice(removeAt, amount);
+    this.lines.splice(insertAt, 0, ...this.#blankLines(amount));
+    return removed;
   }
 
   #lineFeed() {
-    if (this.y !== this.#bottom) return this.#moveTo(this.x, this.y + 1);
-    const gone = this.#scroll(this.#top, 1);
-    if (this.#top === 0) this.#remember(gone);
+    if (this.y !== this.#scrollBottom) return this.#moveTo(this.x, this.y + 1);
+    const removed = this.#scroll(this.#scrollTop, 1);
+    if (this.#scrollTop === 0) this.#addToScrollback(removed);
     this.#moveTo(this.x, this.y);
   }
 
-  /** After the last column `x` is one beyond it: the line wraps only if more comes. @param {string} character */
-  #put(character) {
+  /** Deferred wrap: after the last column `x` is one past it, and the next character wraps. @param {string} character */
+  #print(character) {
     if (/\p{M}/u.test(character)) {
-      const places = this.#places();
-      const before = places[this.x - 1];
-      if (before) places[this.x - 1] = { ...before, text: (before.text + character).slice(0, 16) };
+      const cells = this.#editLine();
+      const previous = cells[this.x - 1];
+      if (previous) cells[this.x - 1] = { ...previous, text: (previous.text + character).slice(0, 16) };
       return;
     }
     const width = WIDE.test(character) || EMOJI.test(character) ? 2 : 1;
@@ -146,24 +146,28 @@ export class Screen {
       this.x = this.modes.has(7) ? 0 : this.columns - width;
       if (this.modes.has(7)) this.#lineFeed();
     }
-    const text = (this.#boxes && BOXES[character.charCodeAt(0) - 106]) || character;
-    const places = this.#places();
-    places.splice(this.x, this.#inserting ? 0 : width, ...[text, ''].slice(0, width).map((it) => ({ text: it, look: this.#look })));
-    places.length = this.columns;
+    const text = (this.#lineDrawing && LINE_DRAWING[character.charCodeAt(0) - 106]) || character;
+    const cells = this.#editLine();
+    cells.splice(
+      this.x,
+      this.#insertMode ? 0 : width,
+      ...[text, ''].slice(0, width).map((glyph) => ({ text: glyph, attributes: this.#attributes })),
+    );
+    cells.length = this.columns;
     this.x += width;
-    this.#last = character;
+    this.#lastCharacter = character;
   }
 
   /** @param {number} y @param {number} from @param {number} to */
   #erase(y, from, to) {
     const count = Math.min(to, this.columns) - from;
-    this.#places(y).splice(from, count, ...this.#blanks(count));
+    this.#editLine(y).splice(from, count, ...this.#blanks(count));
   }
 
-  /** @param {string} what a control character, or what follows ESC */
-  #escape(what) {
+  /** @param {string} code a control character, or the characters after ESC */
+  #handleEscape(code) {
     const { x, y } = this;
-    switch (what) {
+    switch (code) {
       case '\r':
         return this.#moveTo(0, y);
       case '\b':
@@ -179,17 +183,17 @@ export class Screen {
         this.x = 0;
         return this.#lineFeed();
       case 'M':
-        if (y === this.#top) this.#scroll(y, -1);
-        return this.#moveTo(x, y === this.#top ? y : y - 1);
+        if (y === this.#scrollTop) this.#scroll(y, -1);
+        return this.#moveTo(x, y === this.#scrollTop ? y : y - 1);
       case '7':
-        this.#saved = { x, y, look: this.#look };
+        this.#savedCursor = { x, y, attributes: this.#attributes };
         return;
       case '8':
-        this.#look = this.#saved.look;
-        return this.#moveTo(this.#saved.x, this.#saved.y);
+        this.#attributes = this.#savedCursor.attributes;
+        return this.#moveTo(this.#savedCursor.x, this.#savedCursor.y);
       case '(0':
       case '(B':
-        this.#boxes = what === '(0';
+        this.#lineDrawing = code === '(0';
         return;
       case 'c':
         this.modes = new Set([7, 25]);
@@ -201,20 +205,20 @@ export class Screen {
   #setMode(mode, on) {
     if (on) this.modes.add(mode);
     else this.modes.delete(mode);
-    if (![47, 1047, 1049].includes(mode) || on === Boolean(this.#aside)) return;
-    if (on) this.#escape('7');
-    [this.lines, this.#aside] = this.#aside ? [this.#aside, undefined] : [this.#blankLines(this.rows), this.lines];
-    if (!on && mode === 1049) this.#escape('8');
+    if (![47, 1047, 1049].includes(mode) || on === Boolean(this.#primaryLines)) return;
+    if (on) this.#handleEscape('7');
+    [this.lines, this.#primaryLines] = this.#primaryLines ? [this.#primaryLines, undefined] : [this.#blankLines(this.rows), this.lines];
+    if (!on && mode === 1049) this.#handleEscape('8');
   }
 
-  /** @param {string} what the last character of a CSI, behind a private one's first @param {number[]} numbers */
-  #control(what, numbers) {
-    const [first = 0, second = 0] = numbers;
+  /** @param {string} code the final character, after the private prefix if any @param {number[]} params */
+  #handleCsi(code, params) {
+    const [first = 0, second = 0] = params;
     const count = Math.min(first || 1, 9999);
     const { y, columns, rows } = this;
     const x = Math.min(this.x, columns - 1);
-    const up = Math.max(y >= this.#top ? this.#top : 0, y - count);
-    const down = Math.min(y <= this.#bottom ? this.#bottom : rows, y + count);
+    const up = Math.max(y >= this.#scrollTop ? this.#scrollTop : 0, y - count);
+    const down = Math.min(y <= this.#scrollBottom ? this.#scrollBottom : rows, y + count);
     /** @type {Record<string, [number, number]>} */
     const moves = {
       A: [x, up],
@@ -229,14 +233,14 @@ export class Screen {
       H: [(second || 1) - 1, count - 1],
       f: [(second || 1) - 1, count - 1],
     };
-    if (moves[what]) return this.#moveTo(...moves[what]);
-    switch (what) {
+    if (moves[code]) return this.#moveTo(...moves[code]);
+    switch (code) {
       case 'I':
         return this.x < columns && this.#moveTo((Math.floor(x / 8) + count) * 8, y);
       case 'Z':
         return this.x < columns && this.#moveTo(Math.max(0, Math.ceil(x / 8) - count) * 8, y);
       case 'J':
-        if (first === 3) this.history = [];
+        if (first === 3) this.scrollback = [];
         for (let row = 0; row < rows && first < 3; row++) {
           if (first === 2 || (first === 1 ? row < y : row > y)) this.#erase(row, 0, columns);
         }
@@ -248,41 +252,41 @@ export class Screen {
         return this.#erase(y, x, x + count);
       case 'P':
       case '@': {
-        const places = this.#places();
-        if (what === 'P') places.splice(x, count);
-        else places.splice(x, 0, ...this.#blanks(Math.min(count, columns)));
+        const cells = this.#editLine();
+        if (code === 'P') cells.splice(x, count);
+        else cells.splice(x, 0, ...this.#blanks(Math.min(count, columns)));
         this.x = x;
-        return this.#places();
+        return this.#editLine();
       }
       case 'L':
       case 'M':
-        if (y < this.#top || y > this.#bottom) return this.#moveTo(x, y);
+        if (y < this.#scrollTop || y > this.#scrollBottom) return this.#moveTo(x, y);
         this.x = 0;
-        return this.#scroll(y, what === 'M' ? count : -count);
+        return this.#scroll(y, code === 'M' ? count : -count);
       case 'S':
       case 'T':
-        return this.#scroll(this.#top, what === 'S' ? count : -count);
+        return this.#scroll(this.#scrollTop, code === 'S' ? count : -count);
       case 'b':
-        for (let times = 0; times < count; times++) this.#put(this.#last);
+        for (let times = 0; times < count; times++) this.#print(this.#lastCharacter);
         return;
       case 'r':
         if (count >= Math.min(second || rows, rows)) return;
-        [this.#top, this.#bottom] = [count - 1, Math.min(second || rows, rows) - 1];
+        [this.#scrollTop, this.#scrollBottom] = [count - 1, Math.min(second || rows, rows) - 1];
         return this.#moveTo(0, 0);
       case 'm':
-        this.#look = lookAfter(this.#look, numbers);
+        this.#attributes = applySgr(this.#attributes, params);
         return;
       case 'h':
       case 'l':
-        if (first === 4) this.#inserting = what === 'h';
+        if (first === 4) this.#insertMode = code === 'h';
         return;
       case '?h':
       case '?l':
-        for (const mode of numbers) this.#setMode(mode, what === '?h');
+        for (const mode of params) this.#setMode(mode, code === '?h');
         return;
       case 's':
       case 'u':
-        return this.#escape(what === 's' ? '7' : '8');
+        return this.#handleEscape(code === 's' ? '7' : '8');
       case 'n':
         return first === 6 && this.reply(`\x1b[${y + 1};${x + 1}R`);
       case 'c':
@@ -291,5 +295,5 @@ export class Screen {
   }
 }
 
-/** @type {Look} */
-const PLAIN = {};
+/** @type {Attributes} */
+const DEFAULT_ATTRIBUTES = {};

@@ -1,168 +1,175 @@
-// A command in a task, with a screen and a keyboard. What it writes becomes text and colours, nothing else.
+// An interactive terminal for a command in a task. Output is only ever rendered as text and colours.
 /** @import { Line } from './screen.js' */
-/** @import { Look } from './looks.js' */
+/** @import { Attributes } from './attributes.js' */
 /** @import { VNode } from 'preact' */
-import { bytesOf, errorOf, messagesOf, post } from '../cluster/api.js';
+import { decodeBase64, post, readMessages, toCallError } from '../cluster/api.js';
 import { html, useLayoutEffect, useRef, useState } from '../preact.js';
-import { pasted, sequenceOf } from './keys.js';
+import { encodeKey, encodePaste } from './keys.js';
 import { Screen } from './screen.js';
 
-const BETWEEN_DRAWINGS = 16;
+const RENDER_INTERVAL_MS = 16;
 
-/** Preact passes over what it has drawn before. @type {WeakMap<Line, {state: string, drawn: VNode}>} */
-const drawnLines = new WeakMap();
+/**
+ * Caches each line's vnode, because Preact skips vnodes that it has already rendered.
+ * @type {WeakMap<Line, {state: string, vnode: VNode}>}
+ */
+const renderCache = new WeakMap();
 
-/** @param {Look} look */
-const styleOf = ({ bold, dim, italic, underline, inverse, ink, paper }) => ({
-  color: inverse ? (paper ?? 'var(--paper)') : ink,
-  background: inverse ? (ink ?? 'var(--ansi-7)') : paper,
+/** @param {Attributes} attributes */
+const toStyle = ({ bold, dim, italic, underline, inverse, foreground, background }) => ({
+  color: inverse ? (background ?? 'var(--terminal-background)') : foreground,
+  background: inverse ? (foreground ?? 'var(--ansi-7)') : background,
   fontWeight: bold ? 700 : undefined,
   fontStyle: italic ? 'italic' : undefined,
   textDecoration: underline ? 'underline' : undefined,
   opacity: dim ? 0.7 : undefined,
 });
 
-/** @param {Line} line @param {number} cursor its column, or -1 */
-function draw(line, cursor) {
+/** @param {Line} line @param {number} cursor the cursor's column, or -1 */
+function renderLine(line, cursor) {
   const state = `${line.version} ${cursor}`;
-  const known = drawnLines.get(line);
-  if (known?.state === state) return known.drawn;
-  /** @type {{text: string, look: Look, cursor: boolean}[]} */
+  const cached = renderCache.get(line);
+  if (cached?.state === state) return cached.vnode;
+  /** @type {{text: string, attributes: Attributes, cursor: boolean}[]} */
   const runs = [];
-  for (const [x, { text, look }] of line.places.entries()) {
+  for (const [x, { text, attributes }] of line.cells.entries()) {
     const run = runs.at(-1);
-    if (run?.look === look && !run.cursor && x !== cursor) run.text += text;
-    else runs.push({ text, look, cursor: x === cursor });
+    if (run?.attributes === attributes && !run.cursor && x !== cursor) run.text += text;
+    else runs.push({ text, attributes, cursor: x === cursor });
   }
   const last = runs.at(-1);
-  if (last && !last.cursor && !last.look.paper && !last.look.inverse) last.text = last.text.trimEnd();
-  const drawn = html`<div key=${line.key}>${runs.map((run) => html`<span class=${run.cursor ? 'cursor' : ''} style=${styleOf(run.look)}>${run.text}</span>`)}</div>`;
-  drawnLines.set(line, { state, drawn });
-  return drawn;
+  if (last && !last.cursor && !last.attributes.background && !last.attributes.inverse) last.text = last.text.trimEnd();
+  const vnode = html`<div key=${line.key}>${runs.map((run) => html`<span class=${run.cursor ? 'cursor' : ''} style=${toStyle(run.attributes)}>${run.text}</span>`)}</div>`;
+  renderCache.set(line, { state, vnode });
+  return vnode;
 }
 
-/** How many characters fit. @param {HTMLElement} box */
-function sizeOf(box) {
-  const { width, height } = /** @type {Element} */ (box.querySelector('.measure')).getBoundingClientRect();
-  const padding = 2 * Number.parseFloat(getComputedStyle(box).paddingLeft);
-  const fit = (/** @type {number} */ room, /** @type {number} */ each) => Math.max(2, Math.floor((room - padding) / each));
-  return { rows: fit(box.clientHeight, height), columns: fit(box.clientWidth, width / 10) };
+/** Returns the number of rows and columns that fit. @param {HTMLElement} container */
+function measureSize(container) {
+  const { width, height } = /** @type {Element} */ (container.querySelector('.measure')).getBoundingClientRect();
+  const padding = 2 * Number.parseFloat(getComputedStyle(container).paddingLeft);
+  const fit = (/** @type {number} */ available, /** @type {number} */ cellSize) =>
+    Math.max(2, Math.floor((available - padding) / cellSize));
+  return { rows: fit(container.clientHeight, height), columns: fit(container.clientWidth, width / 10) };
 }
 
-/** @param {HTMLElement} box @param {string} task @param {string[]} words @param {() => void} changed @param {(why: string) => void} ended */
-function connect(box, task, words, changed, ended) {
+/**
+ * @param {HTMLElement} container
+ * @param {string} task @param {string[]} args @param {() => void} onChange @param {(reason: string) => void} onExit
+ */
+function connect(container, task, args, onChange, onExit) {
   const id = crypto.randomUUID();
-  const over = new AbortController();
-  const { rows, columns } = sizeOf(box);
+  const controller = new AbortController();
+  const { rows, columns } = measureSize(container);
   const screen = new Screen(rows, columns, type);
-  const size = () => `id=${id}&rows=${screen.rows}&columns=${screen.columns}`;
-  const query = new URLSearchParams([['task', task], ...words.map((word) => ['word', word])]);
-  const started = post(`/shell/start?${size()}&${query}`, '', over.signal);
-  // One request at a time, for keys must not overtake each other. What fails is told by the stream.
+  const sizeParams = () => `id=${id}&rows=${screen.rows}&columns=${screen.columns}`;
+  const query = new URLSearchParams([['task', task], ...args.map((arg) => ['word', arg])]);
+  const started = post(`/shell/start?${sizeParams()}&${query}`, '', controller.signal);
+  // One request at a time, to keep keystrokes in order. Failures are reported by the output stream.
   /** @type {Promise<unknown>} */
-  let sent = started.catch(() => {});
-  let unsent = '';
+  let sendQueue = started.catch(() => {});
+  let pendingInput = '';
   /** @param {() => Promise<unknown>} request */
   const send = (request) => {
-    sent = sent.then(request).catch(() => {});
+    sendQueue = sendQueue.then(request).catch(() => {});
   };
   /** @param {string} text */
   function type(text) {
-    if (!unsent) {
+    if (!pendingInput) {
       send(() => {
-        const all = unsent;
-        unsent = '';
-        return post(`/shell/input?id=${id}`, all, over.signal);
+        const batch = pendingInput;
+        pendingInput = '';
+        return post(`/shell/input?id=${id}`, batch, controller.signal);
       });
     }
-    unsent += text;
+    pendingInput += text;
   }
-  const sizes = new ResizeObserver(() => {
-    const now = sizeOf(box);
-    if (now.rows === screen.rows && now.columns === screen.columns) return;
-    screen.resize(now.rows, now.columns);
-    send(() => post(`/shell/size?${size()}`, '', over.signal));
-    changed();
+  const resizeObserver = new ResizeObserver(() => {
+    const measured = measureSize(container);
+    if (measured.rows === screen.rows && measured.columns === screen.columns) return;
+    screen.resize(measured.rows, measured.columns);
+    send(() => post(`/shell/size?${sizeParams()}`, '', controller.signal));
+    onChange();
   });
-  sizes.observe(box);
+  resizeObserver.observe(container);
   async function read() {
     const decoder = new TextDecoder();
     let code = 0;
-    for await (const { data, exitCode } of messagesOf(await started)) {
-      screen.write(decoder.decode(bytesOf(data), { stream: true }));
+    for await (const { data, exitCode } of readMessages(await started)) {
+      screen.write(decoder.decode(decodeBase64(data), { stream: true }));
       code = exitCode ?? code;
-      changed();
+      onChange();
     }
-    return `It ended with exit code ${code}.`;
+    return `Exited with code ${code}.`;
   }
   const close = () => {
-    sizes.disconnect();
-    over.abort();
+    resizeObserver.disconnect();
+    controller.abort();
   };
   void read()
-    .catch((thrown) => errorOf(thrown).message)
-    .then((why) => {
-      if (!over.signal.aborted) ended(why);
+    .catch((cause) => toCallError(cause).message)
+    .then((reason) => {
+      if (!controller.signal.aborted) onExit(reason);
       close();
     });
   return { screen, type, close };
 }
 
-/** @param {{task: string, words: string[], ended: (why: string) => void}} props */
-export function Terminal({ task, words, ended }) {
-  const box = useRef(/** @type {HTMLElement | null} */ (null));
-  const field = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
-  const atEnd = useRef(true);
+/** @param {{task: string, args: string[], onExit: (reason: string) => void}} props */
+export function Terminal({ task, args, onExit }) {
+  const container = useRef(/** @type {HTMLElement | null} */ (null));
+  const textarea = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
+  const atBottom = useRef(true);
   const [shell, setShell] = useState(/** @type {ReturnType<typeof connect> | undefined} */ (undefined));
-  const [, setDrawings] = useState(0);
+  const [, setRenders] = useState(0);
   useLayoutEffect(() => {
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
-    const changed = () => {
+    const onChange = () => {
       timer ??= setTimeout(() => {
         timer = undefined;
-        setDrawings((drawings) => drawings + 1);
-      }, BETWEEN_DRAWINGS);
+        setRenders((renders) => renders + 1);
+      }, RENDER_INTERVAL_MS);
     };
-    const connected = connect(/** @type {HTMLElement} */ (box.current), task, words, changed, ended);
-    setShell(connected);
-    field.current?.focus();
+    const session = connect(/** @type {HTMLElement} */ (container.current), task, args, onChange, onExit);
+    setShell(session);
+    textarea.current?.focus();
     return () => {
       clearTimeout(timer);
-      connected.close();
+      session.close();
     };
   }, []);
   useLayoutEffect(() => {
-    if (atEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
+    if (atBottom.current) container.current?.scrollTo(0, container.current.scrollHeight);
   });
   const screen = shell?.screen;
   /** @param {Event} event @param {string | undefined} text */
-  const enter = (event, text) => {
+  const sendInput = (event, text) => {
     if (!text) return;
     event.preventDefault();
-    atEnd.current = true;
+    atBottom.current = true;
     shell?.type(text);
   };
   /** @param {Event & {isComposing?: boolean, target: HTMLTextAreaElement}} event */
-  const typed = (event) => {
+  const onInput = (event) => {
     if (event.isComposing) return;
-    enter(event, event.target.value.replaceAll('\n', '\r'));
+    sendInput(event, event.target.value.replaceAll('\n', '\r'));
     event.target.value = '';
   };
   /** @param {{currentTarget: HTMLElement}} event */
-  const scrolled = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-    atEnd.current = scrollHeight - scrollTop - clientHeight < 24;
+  const onScroll = ({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
+    atBottom.current = scrollHeight - scrollTop - clientHeight < 24;
   };
   const cursor = screen?.modes.has(25) ? Math.min(screen.x, screen.columns - 1) : -1;
   return html`
-    <div class="terminal" onClick=${() => getSelection()?.toString() || field.current?.focus({ preventScroll: true })}>
-      <div class="screen" ref=${box} role="log" aria-live="off" aria-label="Screen" tabindex="0" onScroll=${scrolled}>
+    <div class="terminal" onClick=${() => getSelection()?.toString() || textarea.current?.focus({ preventScroll: true })}>
+      <div class="screen" ref=${container} role="log" aria-live="off" aria-label="Screen" tabindex="0" onScroll=${onScroll}>
         <span class="measure" aria-hidden="true">0123456789</span>
-        ${screen && [...screen.history.map((line) => draw(line, -1)), ...screen.lines.map((line, y) => draw(line, y === screen.y ? cursor : -1))]}
+        ${screen && [...screen.scrollback.map((line) => renderLine(line, -1)), ...screen.lines.map((line, y) => renderLine(line, y === screen.y ? cursor : -1))]}
       </div>
-      <textarea ref=${field} aria-label="Keyboard of the shell" autocapitalize="off" autocomplete="off" spellcheck=${false}
-        onKeyDown=${(/** @type {KeyboardEvent} */ event) => event.isComposing || enter(event, sequenceOf(event, Boolean(screen?.modes.has(1))))}
-        onPaste=${(/** @type {ClipboardEvent} */ event) => enter(event, pasted(event.clipboardData?.getData('text') ?? '', Boolean(screen?.modes.has(2004))))}
-        onInput=${typed} oncompositionend=${typed} />
+      <textarea ref=${textarea} aria-label="Terminal input" autocapitalize="off" autocomplete="off" spellcheck=${false}
+        onKeyDown=${(/** @type {KeyboardEvent} */ event) => event.isComposing || sendInput(event, encodeKey(event, Boolean(screen?.modes.has(1))))}
+        onPaste=${(/** @type {ClipboardEvent} */ event) => sendInput(event, encodePaste(event.clipboardData?.getData('text') ?? '', Boolean(screen?.modes.has(2004))))}
+        onInput=${onInput} oncompositionend=${onInput} />
     </div>`;
 }

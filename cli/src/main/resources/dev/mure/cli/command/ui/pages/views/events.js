@@ -1,95 +1,96 @@
-// What happened and who did it, newest first.
+// The events page: cluster events and their authors, newest first.
 /** @import * as v1 from 'mure/v1' */
-import { follow } from '../cluster/follow.js';
+
 import { useCluster } from '../cluster/hooks.js';
-import { Changes, Head, Panel } from '../parts/panels.js';
+import { subscribe } from '../cluster/subscribe.js';
+import { Changes, PageHeader, Panel } from '../components/panels.js';
+import { describeEvent, formatTime, pluralize } from '../format.js';
 import { html, useEffect, useState } from '../preact.js';
-import { addressOf } from '../routes.js';
-import { counted, eventWords, timeOfDay } from '../words.js';
+import { routeTo } from '../routes.js';
 
-/** As many as the cluster keeps. */
-const KEPT = 10_000;
-const AT_A_TIME = 100;
-const BETWEEN_DRAWINGS = 100;
-const DAY = new Intl.DateTimeFormat('en', { weekday: 'long', month: 'long', day: 'numeric' });
+/** Matches the cluster's retention limit. */
+const MAX_EVENTS = 10_000;
+const PAGE_SIZE = 100;
+const RENDER_INTERVAL_MS = 100;
+const DAY_FORMAT = new Intl.DateTimeFormat('en', { weekday: 'long', month: 'long', day: 'numeric' });
 
-/** @typedef {v1.EventJson & ReturnType<typeof eventWords> & {key: number}} Happening */
+/** @typedef {v1.EventJson & ReturnType<typeof describeEvent> & {key: number}} DescribedEvent */
 
 function useEvents() {
-  const [seen, setSeen] = useState(/** @type {{events?: Happening[], trouble?: string}} */ ({}));
+  const [state, setState] = useState(/** @type {{events?: DescribedEvent[], error?: string}} */ ({}));
   useEffect(() => {
-    /** @type {Happening[]} */
+    /** @type {DescribedEvent[]} */
     const events = [];
-    let count = 0;
+    let nextKey = 0;
     /** @type {string | undefined} */
     let afterIndex;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
-    const stop = follow('WatchEvents', {
+    const unsubscribe = subscribe('WatchEvents', {
       request: () => ({ since: '2000-01-01T00:00:00Z', afterIndex }),
-      take(message) {
+      onMessage(message) {
         afterIndex = message.index;
-        for (const event of message.events ?? []) events.push({ ...event, ...eventWords(event), key: count++ });
-        events.splice(0, events.length - KEPT);
+        for (const event of message.events ?? []) events.push({ ...event, ...describeEvent(event), key: nextKey++ });
+        events.splice(0, events.length - MAX_EVENTS);
         timer ??= setTimeout(() => {
           timer = undefined;
-          setSeen({ events: events.toReversed() });
-        }, BETWEEN_DRAWINGS);
+          setState({ events: events.toReversed() });
+        }, RENDER_INTERVAL_MS);
       },
-      broke: ({ code, message }) => code !== 'unavailable' && setSeen({ trouble: message }),
+      onError: ({ code, message }) => code !== 'unavailable' && setState({ error: message }),
     });
     return () => {
-      stop();
+      unsubscribe();
       clearTimeout(timer);
     };
   }, []);
-  return seen;
+  return state;
 }
 
-/** @param {{event: Happening, there: boolean}} props */
-function Event({ event: { at, type, id, name, what, why, changes, by }, there }) {
-  const address = type === 'node' ? addressOf('nodes', id) : addressOf('services', name);
+/** @param {{event: DescribedEvent, exists: boolean}} props */
+function EventRow({ event: { at, type, id, name, description, reason, changes, by }, exists }) {
+  const href = type === 'node' ? routeTo('nodes', id) : routeTo('services', name);
   return html`
     <tr>
-      <td class="soft when"><time datetime=${at}>${timeOfDay(at)}</time></td>
-      <td class="soft wide">${type}</td>
+      <td class="muted when"><time datetime=${at}>${formatTime(at)}</time></td>
+      <td class="muted wide">${type}</td>
       <td>
-        ${there ? html`<a class="name" data-row href=${address}>${name}</a>` : html`<b>${name}</b>`} ${what}
-        ${why && html`<span class="soft">: ${why}</span>`}
+        ${exists ? html`<a class="name" data-row href=${href}>${name}</a>` : html`<b>${name}</b>`} ${description}
+        ${reason && html`<span class="muted">: ${reason}</span>`}
         <${Changes} changes=${changes} />
       </td>
-      <td class=${by ? '' : 'soft'}>${by || 'the cluster'}</td>
+      <td class=${by ? '' : 'muted'}>${by || 'the cluster'}</td>
     </tr>`;
 }
 
 export function EventsPage() {
-  const picture = useCluster();
-  const { events, trouble } = useEvents();
-  const [sought, setSought] = useState('');
-  const [most, setMost] = useState(AT_A_TIME);
-  const found = (events ?? []).filter(
-    (it) => !sought || `${it.type} ${it.name} ${it.what} ${it.by}`.toLowerCase().includes(sought.toLowerCase()),
+  const snapshot = useCluster();
+  const { events, error } = useEvents();
+  const [query, setQuery] = useState('');
+  const [limit, setLimit] = useState(PAGE_SIZE);
+  const matches = (events ?? []).filter(
+    (item) => !query || `${item.type} ${item.name} ${item.description} ${item.by}`.toLowerCase().includes(query.toLowerCase()),
   );
-  const shown = found.slice(0, most);
-  const there = new Set([...(picture?.services ?? []), ...(picture?.nodes ?? [])].map((it) => it.id));
-  /** @param {Happening | undefined} event */
-  const dayOf = (event) => event?.at && DAY.format(new Date(event.at));
-  const tools = html`
-    <input type="search" aria-label="Filter the events" placeholder="Filter" value=${sought}
-      onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setSought(event.target.value)} />`;
+  const shown = matches.slice(0, limit);
+  const existingIds = new Set([...(snapshot?.services ?? []), ...(snapshot?.nodes ?? [])].map((item) => item.id));
+  /** @param {DescribedEvent | undefined} event */
+  const dayOf = (event) => event?.at && DAY_FORMAT.format(new Date(event.at));
+  const toolbar = html`
+    <input type="search" aria-label="Filter the events" placeholder="Filter" value=${query}
+      onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />`;
   return html`
-    <${Head} title=${events ? `${counted(events.length, 'thing')} happened.` : 'What happened'}
-      sub=${trouble ?? 'The cluster remembers a day, and nothing of single tasks.'} />
-    <${Panel} title="Events" note="newest first, live" tools=${tools}>
+    <${PageHeader} title=${events ? pluralize(events.length, 'event') : 'Events'}
+      subtitle=${error ?? 'Events are retained for one day. Task-level changes produce no events.'} />
+    <${Panel} title="Events" note="newest first, live" toolbar=${toolbar}>
       <table class="events">
-        <thead><tr><th>When</th><th class="wide">Kind</th><th>What</th><th>Who</th></tr></thead>
+        <thead><tr><th>Time</th><th class="wide">Type</th><th>Event</th><th>User</th></tr></thead>
         <tbody>
-          ${shown.flatMap((event, at) => [
-            dayOf(event) !== dayOf(shown[at - 1]) && html`<tr key=${dayOf(event)} class="day"><td colspan="4">${dayOf(event)}</td></tr>`,
-            html`<${Event} key=${event.key} event=${event} there=${there.has(event.id)} />`,
+          ${shown.flatMap((event, index) => [
+            dayOf(event) !== dayOf(shown[index - 1]) && html`<tr key=${dayOf(event)} class="day"><td colspan="4">${dayOf(event)}</td></tr>`,
+            html`<${EventRow} key=${event.key} event=${event} exists=${existingIds.has(event.id)} />`,
           ])}
         </tbody>
       </table>
-      ${found.length > most && html`<button class="quiet" onClick=${() => setMost(2 * most)}>Show earlier ones</button>`}
+      ${matches.length > limit && html`<button class="quiet" onClick=${() => setLimit(2 * limit)}>Show earlier events</button>`}
     <//>`;
 }

@@ -1,80 +1,92 @@
-// One node: what holds a drain up, its room and its tasks by service, and the machine.
+// The node page: drain blockers, capacity, tasks by service, and host details.
 /** @import * as v1 from 'mure/v1' */
+
+import { ActionButton } from '../actions/button.js';
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
-import { useCluster, useLoad, useUsage } from '../cluster/hooks.js';
-import { byName } from '../cluster/pictures.js';
-import { Button } from '../deeds/button.js';
-import { Cells, cellsInWords, cellsOf, totalOf } from '../parts/cells.js';
-import { Facts, Group, Head, Loading, Missing, Panel, Troubles } from '../parts/panels.js';
-import { openRow } from '../parts/rows.js';
+import { useCluster, useQuery, useUsage } from '../cluster/hooks.js';
+import { byName } from '../cluster/snapshots.js';
+import { Cells, countCells, describeCells, totalCells } from '../components/cells.js';
+import { DetailList, Loading, NotFound, PageHeader, Panel, Problems, Section } from '../components/panels.js';
+import { onRowClick } from '../components/rows.js';
+import {
+  formatAge,
+  formatBytes,
+  formatCpus,
+  formatLabels,
+  formatNumber,
+  formatResources,
+  formatUsage,
+  joinNonEmpty,
+  nodeState,
+  pluralize,
+} from '../format.js';
 import { html } from '../preact.js';
-import { addressOf } from '../routes.js';
-import { ago, amounts, bytes, counted, cpus, joined, labelLines, nodeState, number, usageSentence } from '../words.js';
+import { routeTo } from '../routes.js';
 
-/** @typedef {{name: string, cells: v1.CellsJson, memoryBytes: number, nanoCpus: number, used?: v1.UsageJson}} Tenant */
+/** @typedef {{name: string, cells: v1.CellsJson, memoryBytes: number, nanoCpus: number, used?: v1.UsageJson}} ServiceLoad */
 
-/** @param {v1.TaskViewJson[]} tasks @param {v1.GetUsageResponseJson | undefined} usage @returns {Tenant[]} */
-function tenantsOf(tasks, usage) {
-  const present = tasks.filter((view) => view.cell);
-  return [...new Set(present.map((view) => view.serviceName ?? ''))]
+/** @param {v1.TaskViewJson[]} tasks @param {v1.GetUsageResponseJson | undefined} usage @returns {ServiceLoad[]} */
+function groupByService(tasks, usage) {
+  const current = tasks.filter((view) => view.cell);
+  return [...new Set(current.map((view) => view.serviceName ?? ''))]
     .map((name) => {
-      const own = present.filter((view) => view.serviceName === name);
-      const holding = own.filter((view) => !/COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED/.test(view.task?.status?.state ?? ''));
-      /** @param {'memoryBytes' | 'nanoCpus'} what */
-      const sum = (what) => holding.reduce((total, view) => total + Number(view.spec?.resources?.reservations?.[what] ?? 0), 0);
-      const used = usage?.services?.find((it) => it.serviceName === name)?.usage;
+      const serviceTasks = current.filter((view) => view.serviceName === name);
+      const reserving = serviceTasks.filter((view) => !/COMPLETE|SHUTDOWN|FAILED|REJECTED|ORPHANED/.test(view.task?.status?.state ?? ''));
+      /** @param {'memoryBytes' | 'nanoCpus'} resource */
+      const sum = (resource) => reserving.reduce((total, view) => total + Number(view.spec?.resources?.reservations?.[resource] ?? 0), 0);
+      const used = usage?.services?.find((service) => service.serviceName === name)?.usage;
       return {
         name,
-        cells: cellsOf(own.flatMap((view) => view.cell ?? [])),
+        cells: countCells(serviceTasks.flatMap((view) => view.cell ?? [])),
         memoryBytes: sum('memoryBytes'),
         nanoCpus: sum('nanoCpus'),
         used,
       };
     })
-    .sort((one, other) => totalOf(other.cells) - totalOf(one.cells) || byName(one, other));
+    .sort((a, b) => totalCells(b.cells) - totalCells(a.cells) || byName(a, b));
 }
 
 /**
- * @param {{title: string, what: 'memoryBytes' | 'nanoCpus', words: (amount: number) => string}
- *   & {node: v1.NodeSummaryJson, tenants: Tenant[], used?: v1.UsageJson}} props
+ * @param {{title: string, resource: 'memoryBytes' | 'nanoCpus', format: (amount: number) => string}
+ *   & {node: v1.NodeSummaryJson, services: ServiceLoad[], used?: v1.UsageJson}} props
  */
-function Room({ title, what, words, node, tenants, used }) {
-  const whole = Number(node.capacity?.[what] ?? 0);
-  const left = Math.max(0, whole - Number(node.reserved?.[what] ?? 0));
-  const holders = tenants.filter((it) => it[what] > 0).sort((one, other) => other[what] - one[what]);
+function CapacityBar({ title, resource, format, node, services, used }) {
+  const total = Number(node.capacity?.[resource] ?? 0);
+  const free = Math.max(0, total - Number(node.reserved?.[resource] ?? 0));
+  const reservers = services.filter((service) => service[resource] > 0).sort((a, b) => b[resource] - a[resource]);
   /** @param {number} amount */
-  const share = (amount) => ({ width: `${Math.min(100, (100 * amount) / whole)}%` });
+  const widthStyle = (amount) => ({ width: `${Math.min(100, (100 * amount) / total)}%` });
   return html`
-    <div class="room">
-      <p class="soft"><span>${title}</span>${used && html`<small>${words(Number(used[what] ?? 0))} in use</small>`}</p>
-      <div role="img" aria-label=${joined([...holders.map((it) => `${it.name} ${words(it[what])}`), `${words(left)} left`])}>
-        ${holders.map(
-          (it) => html`
-            <span key=${it.name} class="tile ${it.cells.older ? 'older' : 'runs'}" style=${share(it[what])} title="${it.name}: ${words(it[what])}">
-              <b>${it.name}</b><span>${words(it[what])}</span>
+    <div class="capacity">
+      <p class="muted"><span>${title}</span>${used && html`<small>${format(Number(used[resource] ?? 0))} in use</small>`}</p>
+      <div role="img" aria-label=${joinNonEmpty([...reservers.map((service) => `${service.name} ${format(service[resource])}`), `${format(free)} free`])}>
+        ${reservers.map(
+          (service) => html`
+            <span key=${service.name} class="tile ${service.cells.older ? 'older' : 'runs'}" style=${widthStyle(service[resource])} title="${service.name}: ${format(service[resource])}">
+              <b>${service.name}</b><span>${format(service[resource])}</span>
             </span>`,
         )}
-        <span class="tile left"><b>${words(left)}</b><span>left</span></span>
+        <span class="tile free"><b>${format(free)}</b><span>free</span></span>
       </div>
-      ${used && html`<span class="meter"><span><i style=${share(Number(used[what] ?? 0))} /></span></span>`}
+      ${used && html`<span class="meter"><span><i style=${widthStyle(Number(used[resource] ?? 0))} /></span></span>`}
     </div>`;
 }
 
-/** @param {{tenants: Tenant[], tasks: number}} props */
-const Tenants = ({ tenants, tasks }) => html`
-  <${Panel} title="Tasks" note=${number(tasks)}>
+/** @param {{services: ServiceLoad[], tasks: number}} props */
+const ServiceTable = ({ services, tasks }) => html`
+  <${Panel} title="Tasks" note=${formatNumber(tasks)}>
     <table>
-      <thead><tr><th>Service</th><th>Tasks</th><th>State</th><th class="wide">Sets aside</th><th class="wide">In use</th></tr></thead>
+      <thead><tr><th>Service</th><th>Tasks</th><th>State</th><th class="wide">Reserved</th><th class="wide">In use</th></tr></thead>
       <tbody>
-        ${tenants.map(
-          (it) => html`
-            <tr key=${it.name} data-service=${it.name} onClick=${openRow}>
-              <th scope="row"><a class="name" data-row href=${addressOf('services', it.name)}>${it.name}</a></th>
-              <td><${Cells} cells=${it.cells} /></td>
-              <td>${cellsInWords(it.cells)}</td>
-              <td class="wide soft">${amounts(it)}</td>
-              <td class="wide soft">${amounts(it.used)}</td>
+        ${services.map(
+          (service) => html`
+            <tr key=${service.name} data-service=${service.name} onClick=${onRowClick}>
+              <th scope="row"><a class="name" data-row href=${routeTo('services', service.name)}>${service.name}</a></th>
+              <td><${Cells} cells=${service.cells} /></td>
+              <td>${describeCells(service.cells)}</td>
+              <td class="wide muted">${formatResources(service)}</td>
+              <td class="wide muted">${formatResources(service.used)}</td>
             </tr>`,
         )}
       </tbody>
@@ -82,64 +94,64 @@ const Tenants = ({ tenants, tasks }) => html`
   <//>`;
 
 /** @param {{view?: v1.NodeViewJson}} props */
-function Machine({ view: { node = {}, leader, reachable } = {} }) {
-  const { description: said = {}, manager } = node;
-  const facts = [
-    ['System', joined([said.os, said.architecture], ' ')],
-    ['Runs', joined([said.runtime, said.engineVersion], ' ')],
-    ['Mure', said.mureVersion ?? manager?.mureVersion],
-    ['Manager', manager && `${leader ? 'leads' : reachable ? 'follows' : 'is silent'}, at ${manager.grpcAddress}`],
-    ['Reached at', said.trafficAddress],
-    ['Networks', said.networks && (said.networks.trouble ?? 'takes part')],
-    ['Labels', labelLines(node.labels)],
-    ['Joined', ago(node.meta?.createdAt, wallNow())],
+function HostDetails({ view: { node = {}, leader, reachable } = {} }) {
+  const { description = {}, manager } = node;
+  const details = [
+    ['System', joinNonEmpty([description.os, description.architecture], ' ')],
+    ['Runtime', joinNonEmpty([description.runtime, description.engineVersion], ' ')],
+    ['Mure', description.mureVersion ?? manager?.mureVersion],
+    ['Manager', manager && `${leader ? 'leader' : reachable ? 'follower' : 'unreachable'}, at ${manager.grpcAddress}`],
+    ['Address', description.trafficAddress],
+    ['Networks', description.networks && (description.networks.trouble ?? 'available')],
+    ['Labels', formatLabels(node.labels)],
+    ['Joined', formatAge(node.meta?.createdAt, wallNow())],
     ['Id', node.id && html`<code>${node.id}</code>`],
   ];
-  return html`<${Group} title="Machine"><${Facts} facts=${facts} sheet /><//>`;
+  return html`<${Section} title="Host"><${DetailList} details=${details} sheet /><//>`;
 }
 
 /** @param {{node: v1.NodeSummaryJson, index: string}} props */
-function Node({ node, index }) {
+function NodeDetails({ node, index }) {
   const { id = '', name, explanation } = node;
-  const tasks = totalOf(node.cells);
+  const tasks = totalCells(node.cells);
   const usage = useUsage({ node: id }, tasks);
-  const view = useLoad((signal) => call('ListNodes', { ids: [id], ...STALE }, signal), [index]).answer?.nodes?.[0];
-  const listed = useLoad((signal) => call('ListTasks', { nodes: [id], withSpec: true, ...STALE }, signal), [node]).answer;
-  const explained = useLoad((signal) => explanation && call('Explain', { subjects: [id] }, signal), [node]).answer;
-  const tenants = tenantsOf(listed?.tasks ?? [], usage);
+  const view = useQuery((signal) => call('ListNodes', { ids: [id], ...STALE }, signal), [index]).data?.nodes?.[0];
+  const taskList = useQuery((signal) => call('ListTasks', { nodes: [id], withSpec: true, ...STALE }, signal), [node]).data;
+  const explainResponse = useQuery((signal) => explanation && call('Explain', { subjects: [id] }, signal), [node]).data;
+  const services = groupByService(taskList?.tasks ?? [], usage);
   const state = nodeState(node);
-  const kinds = [node.agent && (node.availability === 'ACTIVE' ? 'DRAIN_NODE' : 'ACTIVATE_NODE'), state === 'down' && 'REMOVE_NODE'];
-  const room = { node, tenants, used: usage?.nodes?.[0]?.usage };
+  const actionKinds = [node.agent && (node.availability === 'ACTIVE' ? 'DRAIN_NODE' : 'ACTIVATE_NODE'), state === 'down' && 'REMOVE_NODE'];
+  const capacityProps = { node, services, used: usage?.nodes?.[0]?.usage };
   const title = node.agent
-    ? `${name} is ${state}, with ${tasks ? counted(tasks, 'task') : 'no tasks'}`
+    ? `${name} is ${state}, with ${tasks ? pluralize(tasks, 'task') : 'no tasks'}`
     : `${name} is a manager, and ${state}`;
   return html`
-    <${Head} trail=${html`<a href="#/">Nodes</a> / ${name}`} title=${title} sub=${joined([!explanation && 'It is as wanted.', usageSentence(usage)], ' ')}>
-      ${kinds.map((kind) => kind && html`<${Button} key=${kind} action=${{ kind, target: id, targetName: name }} />`)}
+    <${PageHeader} breadcrumbs=${html`<a href="#/">Nodes</a> / ${name}`} title=${title} subtitle=${joinNonEmpty([!explanation && 'No problems.', formatUsage(usage)], ' ')}>
+      ${actionKinds.map((kind) => kind && html`<${ActionButton} key=${kind} action=${{ kind, target: id, targetName: name }} />`)}
     <//>
     <div class="columns">
       <div>
-        <${Troubles} explanations=${explanation ? (explained?.explanations ?? [explanation]) : []} of=${name} />
+        <${Problems} explanations=${explanation ? (explainResponse?.explanations ?? [explanation]) : []} subjectName=${name} />
         ${
           node.agent
             ? html`
-              <${Panel} title="Room" note="what services set aside">
-                <${Room} title="Memory, ${bytes(node.capacity?.memoryBytes)}" what="memoryBytes" words=${bytes} ...${room} />
-                <${Room} title="${cpus(node.capacity?.nanoCpus)} CPUs" what="nanoCpus" words=${cpus} ...${room} />
+              <${Panel} title="Capacity" note="reserved by services">
+                <${CapacityBar} title="Memory, ${formatBytes(node.capacity?.memoryBytes)}" resource="memoryBytes" format=${formatBytes} ...${capacityProps} />
+                <${CapacityBar} title="${formatCpus(node.capacity?.nanoCpus)} CPUs" resource="nanoCpus" format=${formatCpus} ...${capacityProps} />
               <//>`
-            : html`<p class="panel soft">It has no agent, so no tasks run here.</p>`
+            : html`<p class="panel muted">This node has no agent, so it runs no tasks.</p>`
         }
-        ${tenants.length > 0 && html`<${Tenants} tenants=${tenants} tasks=${tasks} />`}
+        ${services.length > 0 && html`<${ServiceTable} services=${services} tasks=${tasks} />`}
       </div>
-      <div><${Machine} view=${view} /></div>
+      <div><${HostDetails} view=${view} /></div>
     </div>`;
 }
 
-/** @param {{name: string}} props its id, or its name */
+/** @param {{name: string}} props the node's id or name */
 export function NodePage({ name }) {
-  const picture = useCluster();
-  if (!picture) return html`<${Loading} />`;
-  const node = picture.nodes.find((it) => it.id === name) ?? picture.nodes.find((it) => it.name === name);
-  if (!node) return html`<${Missing} title="There is no node ${name}." sub="It may have been removed." />`;
-  return html`<${Node} key=${node.id} node=${node} index=${picture.index} />`;
+  const snapshot = useCluster();
+  if (!snapshot) return html`<${Loading} />`;
+  const node = snapshot.nodes.find((candidate) => candidate.id === name) ?? snapshot.nodes.find((candidate) => candidate.name === name);
+  if (!node) return html`<${NotFound} title="There is no node ${name}." subtitle="It may have been removed." />`;
+  return html`<${NodeDetails} key=${node.id} node=${node} index=${snapshot.index} />`;
 }

@@ -1,26 +1,26 @@
-// First what needs somebody: one list, each service in it once.
+// The overview page. Lists each service once, starting with those that need attention.
 /** @import * as v1 from 'mure/v1' */
-/** @import { ClusterPicture } from '../cluster/pictures.js' */
+/** @import { ClusterSnapshot } from '../cluster/snapshots.js' */
 import { useCluster, useUsage } from '../cluster/hooks.js';
-import { Cells, Legend } from '../parts/cells.js';
-import { Group, Head, Loading } from '../parts/panels.js';
-import { countOf, openRow, ServiceRow, TroubleRow } from '../parts/rows.js';
+import { Cells, Legend } from '../components/cells.js';
+import { Loading, PageHeader, Section } from '../components/panels.js';
+import { onRowClick, ProblemRow, replicaCount, ServiceRow } from '../components/rows.js';
+import { clusterHeading, formatNumber, formatRunningTasks, formatUsage, imageTag, joinNonEmpty, pluralize } from '../format.js';
 import { html } from '../preact.js';
-import { addressOf } from '../routes.js';
-import { clusterHeading, counted, joined, number, tagOf, tasksRunning, usageSentence } from '../words.js';
-import { MARKS, Nodes } from './nodes.js';
+import { routeTo } from '../routes.js';
+import { INDICATORS, Nodes } from './nodes.js';
 
 const GROUPS = /** @type {const} */ ([
   ['GROUP_BROKEN', 'Broken', 'URGENCY_BROKEN'],
-  ['GROUP_WAITS', 'Waits for you', 'URGENCY_WAITS'],
+  ['GROUP_WAITS', 'Waiting for you', 'URGENCY_WAITS'],
   ['GROUP_ROLLING_OUT', 'Rolling out', undefined],
 ]);
 
-/** What runs needs no words. @param {{service: v1.ServiceSummaryJson}} props */
-const Running = ({ service }) => html`
-  <li data-service=${service.name} data-count=${countOf(service)} onClick=${openRow}>
-    <span class="name"><a data-row href=${addressOf('services', service.name)}>${service.name}</a> <code>${tagOf(service.image)}</code></span>
-    ${service.desired ? html`<${Cells} cells=${service.cells} most=${12} numbered />` : html`<span class="soft">0 wanted</span>`}
+/** A healthy service, shown without status text. @param {{service: v1.ServiceSummaryJson}} props */
+const RunningService = ({ service }) => html`
+  <li data-service=${service.name} data-count=${replicaCount(service)} onClick=${onRowClick}>
+    <span class="name"><a data-row href=${routeTo('services', service.name)}>${service.name}</a> <code>${imageTag(service.image)}</code></span>
+    ${service.desired ? html`<${Cells} cells=${service.cells} limit=${12} showCount />` : html`<span class="muted">scaled to 0</span>`}
   </li>`;
 
 /** @param {{services: v1.ServiceSummaryJson[]}} props */
@@ -28,78 +28,78 @@ function Stacks({ services }) {
   const names = [...new Set(services.flatMap((service) => service.stack ?? []))];
   if (!names.length) return null;
   return html`
-    <${Group} title="Stacks" note=${number(names.length)}>
+    <${Section} title="Stacks" note=${formatNumber(names.length)}>
       <ul class="sheet lines">
         ${names.map((name) => {
-          const own = services.filter((service) => service.stack === name);
-          const worst = GROUPS.find(([group]) => own.some((service) => service.group === group))?.[0] ?? 'GROUP_RUNS';
+          const stackServices = services.filter((service) => service.stack === name);
+          const worst = GROUPS.find(([group]) => stackServices.some((service) => service.group === group))?.[0] ?? 'GROUP_RUNS';
           return html`
-            <li key=${name} data-stack=${name} onClick=${openRow}>
-              <i class="dot ${MARKS[worst]}" /><a class="name" data-row href=${addressOf('stacks', name)}>${name}</a>
-              <span class="end">${counted(own.length, 'service')}</span>
+            <li key=${name} data-stack=${name} onClick=${onRowClick}>
+              <i class="dot ${INDICATORS[worst]}" /><a class="name" data-row href=${routeTo('stacks', name)}>${name}</a>
+              <span class="end">${pluralize(stackServices.length, 'service')}</span>
             </li>`;
         })}
       </ul>
     <//>`;
 }
 
-/** @param {{picture: ClusterPicture, sought: string}} props */
-function Lists({ picture: { sums, ...all }, sought }) {
-  const usage = useUsage({}, sums.runningTasks ?? 0);
-  /** @param {{name?: string, image?: string}} it */
-  const found = (it) => joined([it.name, it.image], ' ').toLowerCase().includes(sought.trim().toLowerCase());
-  const services = all.services.filter(found);
-  const nodes = all.nodes.filter(found);
+/** @param {{snapshot: ClusterSnapshot, query: string}} props */
+function OverviewContent({ snapshot: { summary, ...all }, query }) {
+  const usage = useUsage({}, summary.runningTasks ?? 0);
+  /** @param {{name?: string, image?: string}} item */
+  const matches = (item) => joinNonEmpty([item.name, item.image], ' ').toLowerCase().includes(query.trim().toLowerCase());
+  const services = all.services.filter(matches);
+  const nodes = all.nodes.filter(matches);
   const running = services.filter((service) => service.group === 'GROUP_RUNS');
-  const tasks = `${tasksRunning(sums.runningTasks, sums.desiredTasks)}, on ${number(sums.nodesWithTasks)} of ${counted(sums.nodes, 'node')}.`;
-  const title = sought
-    ? `${counted(services.length, 'service')} and ${counted(nodes.length, 'node')} have “${sought}”.`
-    : clusterHeading(sums);
+  const tasks = `${formatRunningTasks(summary.runningTasks, summary.desiredTasks)}, on ${formatNumber(summary.nodesWithTasks)} of ${pluralize(summary.nodes, 'node')}.`;
+  const title = query
+    ? `${pluralize(services.length, 'service')} and ${pluralize(nodes.length, 'node')} match “${query}”.`
+    : clusterHeading(summary);
   return html`
-    <${Head} title=${title} sub=${joined([tasks, usageSentence(usage)], ' ')} />
+    <${PageHeader} title=${title} subtitle=${joinNonEmpty([tasks, formatUsage(usage)], ' ')} />
     <div class="columns">
       <div>
         ${GROUPS.map(([group, name, urgency]) => {
           const rows = [
-            ...(sought || !urgency ? [] : (sums.explanations ?? []))
-              .filter((it) => it.urgency === urgency)
-              .map((it) => html`<${TroubleRow} key=${it.cause} explanation=${it} />`),
-            ...nodes.filter((it) => it.group === group).map((it) => html`<${TroubleRow} key=${it.id} node=${it} />`),
-            ...services.filter((it) => it.group === group).map((it) => html`<${ServiceRow} key=${it.id} service=${it} />`),
+            ...(query || !urgency ? [] : (summary.explanations ?? []))
+              .filter((item) => item.urgency === urgency)
+              .map((item) => html`<${ProblemRow} key=${item.cause} explanation=${item} />`),
+            ...nodes.filter((item) => item.group === group).map((item) => html`<${ProblemRow} key=${item.id} node=${item} />`),
+            ...services.filter((item) => item.group === group).map((item) => html`<${ServiceRow} key=${item.id} service=${item} />`),
           ];
           return (
             rows.length > 0 &&
-            html`<${Group} key=${group} title=${name} note=${number(rows.length)} mark=${MARKS[group]}><ul class="sheet">${rows}</ul><//>`
+            html`<${Section} key=${group} title=${name} note=${formatNumber(rows.length)} indicator=${INDICATORS[group]}><ul class="sheet">${rows}</ul><//>`
           );
         })}
         ${
           running.length > 0 &&
           html`
-            <${Group} title="Runs" note=${number(running.length)} mark="runs">
-              <ul class="sheet running">${running.map((it) => html`<${Running} key=${it.id} service=${it} />`)}</ul>
+            <${Section} title="Running" note=${formatNumber(running.length)} indicator="runs">
+              <ul class="sheet running">${running.map((item) => html`<${RunningService} key=${item.id} service=${item} />`)}</ul>
             <//>`
         }
         ${
           !all.services.length &&
           html`
-            <${Group} title="A first service">
+            <${Section} title="Create your first service">
               <div class="panel">
                 <pre class="output">mure service create --name redis --replicas 3 redis:7</pre>
-                <p class="soft">It shows here at once. So does an application from <code>mure stack deploy -c compose.yml NAME</code>.</p>
+                <p class="muted">The service appears here immediately, as do stacks from <code>mure stack deploy -c compose.yml NAME</code>.</p>
               </div>
             <//>`
         }
       </div>
       <div>
         <${Stacks} services=${services} />
-        ${nodes.length > 0 && html`<${Nodes} nodes=${nodes} sums=${sums} usage=${usage} sought=${sought} />`}
+        ${nodes.length > 0 && html`<${Nodes} nodes=${nodes} summary=${summary} usage=${usage} query=${query} />`}
         <${Legend} />
       </div>
     </div>`;
 }
 
-/** @param {{sought: string}} props */
-export function Overview({ sought }) {
-  const picture = useCluster();
-  return picture ? html`<${Lists} picture=${picture} sought=${sought} />` : html`<${Loading} />`;
+/** @param {{query: string}} props */
+export function Overview({ query }) {
+  const snapshot = useCluster();
+  return snapshot ? html`<${OverviewContent} snapshot=${snapshot} query=${query} />` : html`<${Loading} />`;
 }

@@ -1,5 +1,5 @@
-// The pages beside the overview, by the first word of their address.
-import { Missing } from '../parts/panels.js';
+// Maps the first route segment to a page, for all pages except the overview.
+import { NotFound } from '../components/panels.js';
 import { html } from '../preact.js';
 import { EventsPage } from './events.js';
 import { NodePage } from './node.js';
@@ -11,6 +11,6 @@ const PAGES = new Map(Object.entries({ services: ServicePage, nodes: NodePage, s
 
 /** @param {{kind: string, name: string}} route */
 export function Page({ kind, name }) {
-  const Chosen = PAGES.get(kind);
-  return Chosen ? html`<${Chosen} key=${name} name=${name} />` : html`<${Missing} title="There is no such page." sub="" />`;
+  const Component = PAGES.get(kind);
+  return Component ? html`<${Component} key=${name} name=${name} />` : html`<${NotFound} title="There is no such page." subtitle="" />`;
 }

@@ -1,53 +1,53 @@
-// A shell in a task. It begins with a button, never with an address.
+// The shell page. A shell starts only on a button press, never from a URL.
 import { call, STALE } from '../cluster/api.js';
-import { App, useCluster, useLoad } from '../cluster/hooks.js';
-import { Head, Loading, Missing } from '../parts/panels.js';
+import { AppContext, useCluster, useQuery } from '../cluster/hooks.js';
+import { Loading, NotFound, PageHeader } from '../components/panels.js';
+import { formatCommand, taskName } from '../format.js';
 import { html, useContext, useState } from '../preact.js';
-import { addressOf } from '../routes.js';
+import { routeTo } from '../routes.js';
 import { Terminal } from '../terminal/terminal.js';
-import { commandLine, taskName } from '../words.js';
 
 /** @param {{name: string}} props the id of the task */
 export function ShellPage({ name: id }) {
-  const { admin, flags } = useContext(App);
+  const { isAdmin, flags } = useContext(AppContext);
   useCluster();
-  const { answer } = useLoad((signal) => call('ListTasks', { ids: [id], ...STALE }, signal), []);
-  const [typed, setTyped] = useState('sh');
-  const [run, setRun] = useState(/** @type {{number: number, words: string[], end?: string} | undefined} */ (undefined));
-  if (!answer) return html`<${Loading} />`;
-  const view = answer.tasks?.find((it) => it.task?.id === id);
-  if (!view) return html`<${Missing} title="There is no such task." sub="It may have been replaced." />`;
-  const words = typed.split(/\s+/).filter(Boolean);
-  const open = run && !run.end;
+  const { data } = useQuery((signal) => call('ListTasks', { ids: [id], ...STALE }, signal), []);
+  const [input, setInput] = useState('sh');
+  const [session, setSession] = useState(/** @type {{sequence: number, args: string[], exitMessage?: string} | undefined} */ (undefined));
+  if (!data) return html`<${Loading} />`;
+  const view = data.tasks?.find((candidate) => candidate.task?.id === id);
+  if (!view) return html`<${NotFound} title="There is no such task." subtitle="It may have been replaced." />`;
+  const args = input.split(/\s+/).filter(Boolean);
+  const isOpen = session && !session.exitMessage;
   /** @param {Event} event */
   const start = (event) => {
     event.preventDefault();
-    setRun({ number: (run?.number ?? 0) + 1, words });
+    setSession({ sequence: (session?.sequence ?? 0) + 1, args });
   };
-  const trail = html`<a href="#/">Services</a> / <a href=${addressOf('services', view.serviceName)}>${view.serviceName}</a> / ${taskName(view)}`;
-  const sub = admin
-    ? `It runs on ${view.nodeName}, beside the task's program, and ends when you leave this page. Managers log who opened it.`
-    : 'That needs the rights of an admin.';
+  const breadcrumbs = html`<a href="#/">Services</a> / <a href=${routeTo('services', view.serviceName)}>${view.serviceName}</a> / ${taskName(view)}`;
+  const subtitle = isAdmin
+    ? `The shell runs on ${view.nodeName}, alongside the task's process, and exits when you leave this page. Managers log who opened it.`
+    : 'Opening a shell requires the admin role.';
   return html`
-    <${Head} trail=${trail} title="A shell in ${taskName(view)}" sub=${sub} />
+    <${PageHeader} breadcrumbs=${breadcrumbs} title="A shell in ${taskName(view)}" subtitle=${subtitle} />
     ${
-      admin &&
+      isAdmin &&
       html`
         <section class="panel" aria-label="Shell">
           <form class="shell" onSubmit=${start}>
             ${
-              !open &&
+              !isOpen &&
               html`
                 <label>Command
-                  <input value=${typed} autocomplete="off" autocapitalize="off" spellcheck=${false}
-                    onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setTyped(event.target.value)} />
+                  <input value=${input} autocomplete="off" autocapitalize="off" spellcheck=${false}
+                    onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setInput(event.target.value)} />
                 </label>
-                <button class="main" disabled=${!words.length}>${run ? 'Open again' : 'Open shell'}</button>`
+                <button class="main" disabled=${!args.length}>${session ? 'Reopen' : 'Open shell'}</button>`
             }
-            <code>${commandLine(['mure', ...flags, 'exec', '-it', id, ...words])}</code>
-            <span class="soft" role="status">${open ? 'Shift+Tab leaves the terminal.' : run?.end}</span>
+            <code>${formatCommand(['mure', ...flags, 'exec', '-it', id, ...args])}</code>
+            <span class="muted" role="status">${isOpen ? 'Shift+Tab leaves the terminal.' : session?.exitMessage}</span>
           </form>
-          ${run && html`<${Terminal} key=${run.number} task=${id} words=${run.words} ended=${(/** @type {string} */ end) => setRun({ ...run, end })} />`}
+          ${session && html`<${Terminal} key=${session.sequence} task=${id} args=${session.args} onExit=${(/** @type {string} */ exitMessage) => setSession({ ...session, exitMessage })} />`}
         </section>`
     }`;
 }

@@ -1,68 +1,68 @@
-// The tasks of a service, earlier ones on request.
+// The task table of a service, with task history on request.
 /** @import * as v1 from 'mure/v1' */
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
-import { App, useLoad } from '../cluster/hooks.js';
-import { Cell } from '../parts/cells.js';
-import { Panel } from '../parts/panels.js';
+import { AppContext, useQuery } from '../cluster/hooks.js';
+import { Cell } from '../components/cells.js';
+import { Panel } from '../components/panels.js';
+import { enumLabel, formatAge, formatNumber, formatResources, taskName } from '../format.js';
 import { html, useContext, useState } from '../preact.js';
-import { addressOf } from '../routes.js';
-import { ago, amounts, number, plain, taskName } from '../words.js';
+import { routeTo } from '../routes.js';
 
-const AT_A_TIME = 50;
+const PAGE_SIZE = 50;
 
 /** @typedef {(task: {id: string, name: string}) => void} ShowLog */
 
-/** @param {{view: v1.TaskViewJson, used?: v1.UsageJson, showLog: ShowLog}} props */
-function Task({ view, used, showLog }) {
-  const { admin } = useContext(App);
+/** @param {{view: v1.TaskViewJson, used?: v1.UsageJson, onShowLog: ShowLog}} props */
+function TaskRow({ view, used, onShowLog }) {
+  const { isAdmin } = useContext(AppContext);
   const { id = '', nodeId, revision, status = {} } = view.task ?? {};
   const name = taskName(view);
-  const runs = status.state === 'TASK_STATE_RUNNING' && !view.lost;
+  const isRunning = status.state === 'TASK_STATE_RUNNING' && !view.lost;
   return html`
-    <tr data-task=${id} class=${view.cell ? '' : 'soft'}>
+    <tr data-task=${id} class=${view.cell ? '' : 'muted'}>
       <th scope="row"><${Cell} cell=${view.cell} />${name}</th>
-      <td>${nodeId && html`<a href=${addressOf('nodes', nodeId)}>${view.nodeName ?? nodeId}</a>`}</td>
+      <td>${nodeId && html`<a href=${routeTo('nodes', nodeId)}>${view.nodeName ?? nodeId}</a>`}</td>
       <td class="wide">${revision}</td>
       <td>
-        ${view.lost ? 'its node is down' : plain(status.state, 'TASK_STATE_') || 'new'} <span class="soft wide">${ago(status.at, wallNow())}</span>
-        ${(status.error || view.trouble) && html`<p class="why">${status.error || view.trouble}</p>`}
+        ${view.lost ? 'its node is down' : enumLabel(status.state, 'TASK_STATE_') || 'new'} <span class="muted wide">${formatAge(status.at, wallNow())}</span>
+        ${(status.error || view.trouble) && html`<p class="error">${status.error || view.trouble}</p>`}
       </td>
-      <td class="wide soft">${amounts(used)}</td>
-      <td class="doors">
-        ${status.container && html`<button class="quiet" aria-label="Logs of ${name}" onClick=${() => showLog({ id, name })}>Logs</button>`}
-        ${admin && runs && html`<a class="button quiet" aria-label="Shell in ${name}" href=${addressOf('shell', id)}>Shell</a>`}
+      <td class="wide muted">${formatResources(used)}</td>
+      <td class="task-actions">
+        ${status.container && html`<button class="quiet" aria-label="Logs of ${name}" onClick=${() => onShowLog({ id, name })}>Logs</button>`}
+        ${isAdmin && isRunning && html`<a class="button quiet" aria-label="Shell in ${name}" href=${routeTo('shell', id)}>Shell</a>`}
       </td>
     </tr>`;
 }
 
-/** @param {{id: string, tasks: v1.TaskViewJson[], usage?: v1.GetUsageResponseJson, showLog: ShowLog}} props */
-export function Tasks({ id, tasks, usage, showLog }) {
-  const [earlier, setEarlier] = useState(false);
-  const [most, setMost] = useState(AT_A_TIME);
-  const history = useLoad(
-    (signal) => (earlier ? call('ListTasks', { services: [id], pageSize: most + 1, ...STALE }, signal) : undefined),
-    [earlier, most, earlier && tasks],
-  ).answer;
+/** @param {{id: string, tasks: v1.TaskViewJson[], usage?: v1.GetUsageResponseJson, onShowLog: ShowLog}} props */
+export function Tasks({ id, tasks, usage, onShowLog }) {
+  const [showHistory, setShowHistory] = useState(false);
+  const [limit, setLimit] = useState(PAGE_SIZE);
+  const history = useQuery(
+    (signal) => (showHistory ? call('ListTasks', { services: [id], pageSize: limit + 1, ...STALE }, signal) : undefined),
+    [showHistory, limit, showHistory && tasks],
+  ).data;
   /** @param {v1.TaskViewJson} view */
-  const rank = (view) => (tasks.length > AT_A_TIME ? ['CELL_OLDER', 'CELL_RUNS', 'CELL_COMPLETED'].indexOf(view.cell ?? '') : 0);
-  // Of many those come first that need a look.
-  const all = (earlier && history?.tasks) || tasks.toSorted((one, other) => rank(one) - rank(other));
-  const used = new Map(usage?.tasks?.map((task) => [task.taskId, task.usage]));
-  const tools = html`<button class="quiet" onClick=${() => setEarlier(!earlier)}>${earlier ? 'Hide' : 'Show'} earlier ones</button>`;
+  const rank = (view) => (tasks.length > PAGE_SIZE ? ['CELL_OLDER', 'CELL_RUNS', 'CELL_COMPLETED'].indexOf(view.cell ?? '') : 0);
+  // In a long list, tasks that need attention come first.
+  const all = (showHistory && history?.tasks) || tasks.toSorted((a, b) => rank(a) - rank(b));
+  const usageByTask = new Map(usage?.tasks?.map((task) => [task.taskId, task.usage]));
+  const toolbar = html`<button class="quiet" onClick=${() => setShowHistory(!showHistory)}>${showHistory ? 'Hide' : 'Show'} history</button>`;
   return html`
-    <${Panel} title="Tasks" note=${number(tasks.length)} tools=${tools}>
+    <${Panel} title="Tasks" note=${formatNumber(tasks.length)} toolbar=${toolbar}>
       <table>
         <thead>
           <tr>
             <th>Task</th><th>Node</th><th class="wide">Revision</th><th>State</th><th class="wide">In use</th>
-            <th><span class="unseen">Look inside</span></th>
+            <th><span class="visually-hidden">Actions</span></th>
           </tr>
         </thead>
         <tbody>
-          ${all.slice(0, most).map((view) => html`<${Task} key=${view.task?.id} view=${view} used=${used.get(view.task?.id)} showLog=${showLog} />`)}
+          ${all.slice(0, limit).map((view) => html`<${TaskRow} key=${view.task?.id} view=${view} used=${usageByTask.get(view.task?.id)} onShowLog=${onShowLog} />`)}
         </tbody>
       </table>
-      ${all.length > most && html`<button class="quiet" onClick=${() => setMost(2 * most)}>Show more</button>`}
+      ${all.length > limit && html`<button class="quiet" onClick=${() => setLimit(2 * limit)}>Show more</button>`}
     <//>`;
 }

@@ -1,0 +1,223 @@
+// All actions of the web UI, each with its preview, its equivalent command line and its request.
+/** @import * as v1 from 'mure/v1' */
+/** @import { ComponentChildren } from 'preact' */
+import { call } from '../cluster/api.js';
+import { pluralize } from '../format.js';
+import { html } from '../preact.js';
+import { DrainPlan, RolloutPlan } from './plans.js';
+
+/** @typedef {v1.Action_KindJson | 'SCALE' | 'ROLL_BACK_STACK'} Kind */
+/** @typedef {{kind?: Kind, target?: string, targetName?: string, revision?: string}} Action */
+
+/**
+ * Content and behaviour of an action's dialog. `value` is the current value of the input field.
+ * @typedef {object} ActionForm
+ * @property {string} title
+ * @property {{label: string, value: string, min?: number}} [field] an integer field if `min` is set
+ * @property {(value: string) => string} button the label of the submit button
+ * @property {(value: string) => string[]} command
+ * @property {(value: string, signal: AbortSignal) => Promise<{content: ComponentChildren, disabled?: boolean}>} plan
+ *   builds the preview; `disabled` if the action would change nothing
+ * @property {(value: string, request: v1.RequestIdJson) => Promise<unknown>} run
+ */
+
+/** @param {string} text @returns {ActionForm['plan']} */
+const staticPlan = (text) => async () => ({ content: html`<p>${text}</p>` });
+
+/** @param {string} text @param {v1.PlanUpdateResponseJson} plan */
+const rolloutPlan = (text, plan) => ({
+  content: html`${text && html`<p>${text}</p>`}<${RolloutPlan} plan=${plan} />`,
+  disabled: plan.effect === 'UNCHANGED',
+});
+
+/**
+ * @param {string} button @param {string} verb the `mure rollout` subcommand
+ * @param {v1.ControlRolloutRequestJson} control @param {string} text
+ * @returns {(action: Action) => ActionForm}
+ */
+const rolloutControl =
+  (button, verb, control, text) =>
+  ({ target: service, targetName: name = '' }) => ({
+    title: `${button} ${name}`,
+    button: () => button,
+    command: () => ['rollout', verb, name],
+    plan: control.pause
+      ? staticPlan(text)
+      : async (_, signal) => ({
+          ...rolloutPlan(text, await call('PlanRollout', { control: { service, ...control } }, signal)),
+          disabled: false,
+        }),
+    run: (_, request) => call('ControlRollout', { request, service, ...control }),
+  });
+
+/** @param {Action} action @returns {ActionForm} */
+const step = ({ target: service, targetName: name = '' }) => ({
+  title: `Advance ${name} by one step`,
+  field: { label: 'Slots', value: '1', min: 1 },
+  button: (slots) => `Replace ${Number(slots) || 1} more`,
+  command: (slots) => ['rollout', 'step', name, slots],
+  plan: async (slots, signal) => ({
+    ...rolloutPlan('', await call('PlanRollout', { control: { service, step: { slots: Number(slots) } } }, signal)),
+    disabled: false,
+  }),
+  run: (slots, request) => call('ControlRollout', { request, service, step: { slots: Number(slots) } }),
+});
+
+/** @param {Action} action @returns {ActionForm} */
+const rollBack = ({ target: service, targetName: name = '', revision: toRevision }) => ({
+  title: `Roll back ${name}`,
+  button: () => 'Roll back',
+  command: () => ['service', 'rollback', ...(toRevision ? ['--to', toRevision] : []), name],
+  async plan(_, signal) {
+    const plan = await call('PlanRollout', { rollback: { service, toRevision } }, signal);
+    return rolloutPlan(`Rolls back to ${toRevision ? `revision ${toRevision}` : 'the last stable revision'}.`, plan);
+  },
+  run: (_, request) => call('RollbackService', { request, service, toRevision }),
+});
+
+/** Reads the current spec. The returned `update` builds a request that is rejected after a concurrent change. @param {Action} action */
+async function readService({ target }) {
+  const { id: service, specVersion, spec = {}, desiredTasks = 0 } = (await call('GetService', { service: target })).service ?? {};
+  /** @param {v1.ServiceSpecJson} changes @param {v1.UpdateServiceRequestJson} [options] @returns {v1.UpdateServiceRequestJson} */
+  const update = (changes, options) => ({ service, specVersion, spec: { ...spec, ...changes }, ...options });
+  return { spec, name: spec.name ?? '', desiredTasks, update };
+}
+
+/** @param {Action} action @returns {Promise<ActionForm>} */
+async function updateImage(action) {
+  const { spec, name, update } = await readService(action);
+  const current = spec.task?.container?.image ?? '';
+  /** @param {string} image @param {boolean} resolveDigest */
+  const buildRequest = (image, resolveDigest) =>
+    update(
+      { task: { ...spec.task, container: { ...spec.task?.container, image } } },
+      resolveDigest ? { imageChoice: 'IMAGE_CHOICE_LOOK_UP' } : {},
+    );
+  return {
+    title: `Update ${name}`,
+    field: { label: 'Image', value: current },
+    button: () => 'Roll out',
+    command: (image) => ['service', 'update', '--image', image, name],
+    // Registries are rate-limited, so the preview does not look up input that may be half typed. It does look up the current tag,
+    // because only the registry can report that the tag has moved.
+    plan: async (image, signal) => rolloutPlan('', await call('PlanUpdate', { update: buildRequest(image, image === current) }, signal)),
+    run: (image, request) => call('UpdateService', { ...buildRequest(image, true), request }),
+  };
+}
+
+/** @param {Action} action @returns {Promise<ActionForm>} */
+async function restart(action) {
+  const { spec, name, update } = await readService(action);
+  const forced = update(
+    { task: { ...spec.task, forceUpdate: String(Number(spec.task?.forceUpdate ?? 0) + 1) } },
+    { imageChoice: 'IMAGE_CHOICE_KEEP' },
+  );
+  return {
+    title: `Restart ${name}`,
+    button: () => 'Restart',
+    command: () => ['service', 'update', '--force', name],
+    plan: async (_, signal) =>
+      rolloutPlan('Each task is replaced by an identical one.', await call('PlanUpdate', { update: forced }, signal)),
+    run: (_, request) => call('UpdateService', { ...forced, request }),
+  };
+}
+
+/** @param {Action} action @returns {Promise<ActionForm>} */
+async function scale(action) {
+  const { name, desiredTasks, update } = await readService(action);
+  /** @param {string} replicas */
+  const buildRequest = (replicas) => update({ replicated: { replicas: Number(replicas) } }, { keepPaused: true });
+  return {
+    title: `Scale ${name}`,
+    field: { label: 'Tasks', value: String(desiredTasks), min: 0 },
+    button(replicas) {
+      const delta = Number(replicas || desiredTasks) - desiredTasks;
+      return delta > 0 ? `Start ${delta} more` : delta < 0 ? `Stop ${-delta}` : 'Scale';
+    },
+    command: (replicas) => ['service', 'scale', `${name}=${replicas}`],
+    async plan(replicas, signal) {
+      const text = `The service has ${pluralize(desiredTasks, 'task')}${Number(replicas) === desiredTasks ? '' : `, and will have ${Number(replicas) || 'none'}`}.`;
+      return rolloutPlan(text, await call('PlanUpdate', { update: buildRequest(replicas) }, signal));
+    },
+    run: (replicas, request) => call('UpdateService', { ...buildRequest(replicas), request }),
+  };
+}
+
+/** @param {Action} action @returns {ActionForm} */
+const drain = ({ target: node, targetName: name = '' }) => ({
+  title: `Drain ${name}`,
+  button: () => 'Drain',
+  command: () => ['node', 'update', '--availability', 'drain', name],
+  async plan(_, signal) {
+    const plan = await call('PlanNodeUpdate', { update: { node, availability: 'DRAIN' } }, signal);
+    return { content: html`<${DrainPlan} plan=${plan} />` };
+  },
+  run: (_, request) => call('UpdateNode', { request, node, availability: 'DRAIN' }),
+});
+
+/** @param {Action} action @returns {ActionForm} */
+const activate = ({ target: node, targetName: name = '' }) => ({
+  title: `Activate ${name}`,
+  button: () => 'Activate',
+  command: () => ['node', 'update', '--availability', 'active', name],
+  plan: staticPlan('The node accepts new tasks, including those waiting for it. Tasks on other nodes are not moved.'),
+  run: (_, request) => call('UpdateNode', { request, node, availability: 'ACTIVE' }),
+});
+
+/** @param {Action} action @returns {ActionForm} */
+const removeNode = ({ target: node, targetName: name = '' }) => ({
+  title: `Remove ${name} permanently`,
+  button: () => 'Remove permanently',
+  command: () => ['node', 'rm', name],
+  plan: staticPlan(
+    "The node is deleted and cannot rejoin. Tasks with data on it wait until you release their volumes. This can't be undone.",
+  ),
+  run: (_, request) => call('RemoveNode', { request, node }),
+});
+
+/** @param {Action} action @returns {ActionForm} */
+const releaseVolume = ({ target: name = '' }) => ({
+  title: `Continue without the data of ${name}`,
+  button: () => 'Start without the data',
+  command: () => ['volume', 'release', name],
+  plan: staticPlan("Waiting tasks start on another node, with an empty volume or that node's existing one. The data is not moved."),
+  run: (_, request) => call('ReleaseVolume', { request, name }),
+});
+
+/** @param {Action} action @returns {ActionForm} */
+const rollBackStack = ({ target: stack = '' }) => ({
+  title: `Roll back ${stack}`,
+  button: () => 'Roll back',
+  command: () => ['stack', 'rollback', stack],
+  plan: staticPlan('Rolls back the last deployment, all services in parallel: changed services are rolled back, new ones are removed.'),
+  run: (_, request) => call('RollBackStack', { request, stack }),
+});
+
+/** @type {Partial<Record<Kind, {label: string, create: (action: Action) => ActionForm | Promise<ActionForm>}>>} */
+export const ACTIONS = {
+  PAUSE: {
+    label: 'Pause',
+    create: rolloutControl(
+      'Pause',
+      'pause',
+      { pause: {} },
+      'No more slots are updated. Slots whose old task is already stopping are completed.',
+    ),
+  },
+  RESUME: { label: 'Resume', create: rolloutControl('Resume', 'resume', { resume: {} }, 'The rollout continues up to its next stage.') },
+  PROMOTE: {
+    label: 'Promote',
+    create: rolloutControl('Promote', 'promote', { promote: {} }, 'The rollout continues to the end, through all stages.'),
+  },
+  ABORT: { label: 'Roll back', create: rolloutControl('Roll back', 'abort', { abort: {} }, 'Rolls back to the last stable revision.') },
+  STEP: { label: 'Step', create: step },
+  ROLL_BACK: { label: 'Roll back', create: rollBack },
+  UPDATE_IMAGE: { label: 'Update image', create: updateImage },
+  RESTART: { label: 'Restart', create: restart },
+  SCALE: { label: 'Scale', create: scale },
+  DRAIN_NODE: { label: 'Drain', create: drain },
+  ACTIVATE_NODE: { label: 'Activate', create: activate },
+  REMOVE_NODE: { label: 'Remove', create: removeNode },
+  RELEASE_VOLUME: { label: 'Release', create: releaseVolume },
+  ROLL_BACK_STACK: { label: 'Roll back', create: rollBackStack },
+};

@@ -1,0 +1,71 @@
+// Renders the leader's dry-run plans in a dialog.
+/** @import * as v1 from 'mure/v1' */
+import { Changes, DetailList } from '../components/panels.js';
+import { formatEstimate, formatNumber, joinNonEmpty, parseDuration, pluralize } from '../format.js';
+import { html } from '../preact.js';
+
+const MAX_SHOWN = 12;
+
+/** @param {v1.PlannedWaveJson} wave */
+const describeSlots = ({ slots = [] }) =>
+  slots.length > 4 ? pluralize(slots.length, 'slot') : slots.map((planned) => planned.slot).join(' + ');
+
+/** @param {{plan: v1.PlanUpdateResponseJson}} props */
+export function RolloutPlan({ plan }) {
+  if (plan.effect === 'UNCHANGED') return html`<p class="muted">Nothing would change.</p>`;
+  const waves = plan.waves ?? [];
+  const hiddenSlots = waves.slice(MAX_SHOWN).reduce((sum, wave) => sum + (wave.slots?.length ?? 0), plan.slotsLeftOut ?? 0);
+  const pauseNote = waves.some((wave) => wave.pause && wave.pause !== 'step') && 'plus the time spent waiting for you';
+  const details = [
+    ['Duration', waves.length > 0 && plan.estimate && joinNonEmpty([formatEstimate(parseDuration(plan.estimate)), pauseNote])],
+    ['Extra tasks', plan.peakExtraTasks && `${formatNumber(plan.peakExtraTasks)} at the peak`],
+    ['Deferred', plan.slotsStaying && pluralize(plan.slotsStaying, 'slot')],
+  ];
+  return html`
+    <${Changes} changes=${plan.changes} />
+    ${
+      waves.length > 0 &&
+      html`
+        <div>
+          <p class="muted">In this order:</p>
+          <ol class="waves">
+            ${waves.slice(0, MAX_SHOWN).map((wave) => html`<li>${describeSlots(wave)}</li>${wave.pause && html`<li class="pause">then it waits for you (${wave.pause})</li>`}`)}
+            ${hiddenSlots > 0 && html`<li class="more">and ${formatNumber(hiddenSlots)} more</li>`}
+          </ol>
+        </div>`
+    }
+    <${DetailList} details=${details} />
+    ${plan.blockers?.slice(0, MAX_SHOWN).map((line) => html`<p class="problem broken">${line}</p>`)}
+    ${plan.warnings?.map((line) => html`<p class="problem waits">${line}</p>`)}`;
+}
+
+/** @param {{plan: v1.PlanNodeUpdateResponseJson}} props */
+export function DrainPlan({ plan: { tasks = [], estimate } }) {
+  /** @param {v1.PlannedDeparture_FateJson | undefined} fate */
+  const withFate = (fate) => tasks.filter((task) => task.fate === fate);
+  /** @param {v1.PlannedDepartureJson[]} departures */
+  const names = (departures) =>
+    joinNonEmpty([...departures.slice(0, 6).map((task) => task.name), departures.length > 6 && `${departures.length - 6} more`]);
+  const moving = withFate('MOVES');
+  const nodes = [...new Set(moving.map((task) => task.toNodeName))];
+  const details = [
+    ...nodes.slice(0, 6).map((node) => [`To ${node}`, names(moving.filter((task) => task.toNodeName === node))]),
+    ['Elsewhere', names(moving.filter((task) => nodes.indexOf(task.toNodeName) >= 6))],
+    ['Stopped permanently', names(withFate('ENDS'))],
+    ['Jobs that finish first', names(withFate('FINISHES'))],
+    ['Unknown', names(withFate(undefined))],
+    ['Duration', tasks.length > 0 && estimate && formatEstimate(parseDuration(estimate))],
+  ];
+  const blocked = [...withFate('STRANDED'), ...withFate('STAYS')];
+  return html`
+    <p>The node accepts no new tasks${tasks.length ? `, and ${pluralize(tasks.length, 'task has', 'tasks have')} to leave` : '. It has no tasks to move'}.</p>
+    <${DetailList} details=${details} />
+    ${blocked
+      .slice(0, MAX_SHOWN)
+      .map(({ fate, name, reason }) =>
+        fate === 'STAYS'
+          ? html`<p class="problem waits">${name} stays there: ${reason}</p>`
+          : html`<p class="problem broken">${name} stops and cannot be rescheduled: ${reason}</p>`,
+      )}
+    ${blocked.length > MAX_SHOWN && html`<p class="muted">and ${formatNumber(blocked.length - MAX_SHOWN)} more like these</p>`}`;
+}

@@ -1,0 +1,174 @@
+// Formats numbers, times and states, so that all pages use the same terms.
+/** @import * as v1 from 'mure/v1' */
+
+const NUMBER_FORMAT = new Intl.NumberFormat('en');
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+/** @param {number | string | undefined} value */
+export const formatNumber = (value) => NUMBER_FORMAT.format(Number(value ?? 0));
+
+/** @param {number | undefined} count @param {string} singular @param {string} [plural] */
+export const pluralize = (count, singular, plural = `${singular}s`) => `${formatNumber(count)} ${count === 1 ? singular : plural}`;
+
+/** @param {number | undefined} running @param {number | undefined} desired */
+export const formatRunningTasks = (running, desired) => `${formatNumber(running)} of ${pluralize(desired, 'task')} running`;
+
+/** @param {number} value */
+const formatRounded = (value) => formatNumber(value.toFixed(value < 10 ? 1 : 0));
+
+/** @param {number} bytes */
+const unitIndex = (bytes) => Math.max(0, Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(bytes) / 10)));
+
+/** @param {number | string | undefined} value */
+export function formatBytes(value) {
+  const scale = unitIndex(Number(value ?? 0));
+  return `${formatRounded(Number(value ?? 0) / 1024 ** scale)} ${BYTE_UNITS[scale]}`;
+}
+
+/** Formats as "8.6 of 24 GiB". @param {number} part @param {number} total */
+export const formatBytesOfTotal = (part, total) => `${formatRounded(part / 1024 ** unitIndex(total))} of ${formatBytes(total)}`;
+
+/** @param {number | string | undefined} nanoCpus */
+export const formatCpus = (nanoCpus) => formatNumber((Number(nanoCpus ?? 0) / 1e9).toFixed(2));
+
+/** Formats as "512 MiB, 0.1 CPU". @param {{memoryBytes?: string | number, nanoCpus?: string | number} | undefined} resources */
+export function formatResources({ memoryBytes, nanoCpus } = {}) {
+  return joinNonEmpty([Number(memoryBytes) > 0 && formatBytes(memoryBytes), Number(nanoCpus) >= 5e6 && `${formatCpus(nanoCpus)} CPU`]);
+}
+
+/** @param {unknown[]} parts falsy parts are omitted */
+export const joinNonEmpty = (parts, separator = ', ') => parts.filter(Boolean).join(separator);
+
+/** @param {string | undefined} duration in protobuf JSON form, such as `1.5s` @returns milliseconds */
+export const parseDuration = (duration) => Number.parseFloat(duration ?? '0') * 1000;
+
+/** Formats as "1m 11s". @param {number} ms */
+export function formatDuration(ms) {
+  const seconds = Math.max(0, Math.ceil(ms / 1000));
+  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
+  if (hours) return joinNonEmpty([`${hours}h`, minutes && `${minutes}m`], ' ');
+  return joinNonEmpty([minutes && `${minutes}m`, seconds % 60 && `${seconds % 60}s`], ' ') || '0s';
+}
+
+/** Formats an estimate, rounded to avoid false precision. @param {number} ms */
+export function formatEstimate(ms) {
+  const seconds = ms / 1000;
+  if (seconds < 90) return `about ${Math.max(5, Math.round(seconds / 5) * 5)} s`;
+  return seconds < 5400 ? `about ${Math.round(seconds / 60)} min` : `about ${Math.round(seconds / 3600)} h`;
+}
+
+/** @param {string | undefined} timestamp @param {number} now */
+export function formatAge(timestamp, now) {
+  if (!timestamp) return '';
+  const minutes = Math.floor((now - Date.parse(timestamp)) / 60_000);
+  if (minutes < 1) return 'just now';
+  if (minutes < 120) return `${minutes} min ago`;
+  return minutes < 2880 ? `${Math.floor(minutes / 60)} h ago` : `${Math.floor(minutes / 1440)} days ago`;
+}
+
+/** @param {string | number | undefined} timestamp */
+export const formatTime = (timestamp) => new Date(timestamp ?? 0).toTimeString().slice(0, 8);
+
+/** Strips the registry, path and digest. @param {string | undefined} image */
+export const shortImage = (image = '') => image.replace(/@.*/, '').replace(/.*\//, '');
+
+/** @param {string | undefined} image */
+export const imageTag = (image) => shortImage(image).split(':')[1] ?? 'latest';
+
+/** Turns `TASK_STATE_RUNNING` into "running". @param {string | undefined} constant @param {string} prefix */
+export const enumLabel = (constant = '', prefix = '') => constant.slice(prefix.length).toLowerCase().replaceAll('_', '-');
+
+/** Joins arguments with shell quoting. @param {string[]} args */
+export const formatCommand = (args) =>
+  args.map((arg) => (/^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`)).join(' ');
+
+/** @param {v1.LabelJson[] | undefined} labels */
+export const formatLabels = (labels = []) => labels.map(({ key, value }) => `${key}=${value ?? ''}`).join('\n');
+
+/** @param {v1.TaskViewJson} view */
+export const taskName = (view) => `${view.serviceName}.${view.global ? (view.nodeName ?? '') : view.task?.slot}`;
+
+/** Formats as "2 at a time · 20s between · start-first". @param {v1.UpdateConfigJson} policy */
+export function formatUpdatePolicy({ parallelism = { count: 1 }, delay, order }) {
+  const lanes = parallelism.percent ? `${parallelism.percent}%` : parallelism.count;
+  const between = parseDuration(delay) > 0 && `${formatDuration(parseDuration(delay))} between`;
+  return joinNonEmpty([lanes ? `${lanes} at a time` : 'all at once', between, enumLabel(order)], ' · ');
+}
+
+/** @param {v1.GetUsageResponseJson | undefined} usage */
+export function formatUsage(usage) {
+  const total = formatResources(usage?.total);
+  const unmeasured = usage?.unmeasured ?? [];
+  const without = unmeasured.length > 2 ? pluralize(unmeasured.length, 'node') : unmeasured.map((node) => node.nodeName).join(' and ');
+  return total && `In use: ${total}${without && `, excluding ${without}`}.`;
+}
+
+/** @param {v1.ClusterSummaryJson} summary */
+export function clusterHeading({ broken, waiting, rollingOut, services }) {
+  const waits = `${waiting === 1 ? 'is' : 'are'} waiting for you.`;
+  if (broken) return `${pluralize(broken, 'thing is', 'things are')} broken${waiting ? `, ${formatNumber(waiting)} ${waits}` : '.'}`;
+  if (waiting) return `${pluralize(waiting, 'thing')} ${waits}`;
+  if (rollingOut) return `${pluralize(rollingOut, 'service is', 'services are')} rolling out; no action needed.`;
+  if (!services) return 'No services yet.';
+  return services === 1 ? '1 service is running.' : `All ${formatNumber(services)} services are running.`;
+}
+
+/** @type {Partial<Record<v1.PauseCauseJson, string>>} */
+const PAUSE_LABELS = {
+  PAUSE_CAUSE_FAILURE: 'is paused after a failure',
+  PAUSE_CAUSE_NO_PROGRESS: 'is paused after making no progress',
+  PAUSE_CAUSE_CANARY: 'is waiting for you at its canary',
+  PAUSE_CAUSE_STAGE: 'is waiting for you after a stage',
+  PAUSE_CAUSE_STEP: 'is waiting for you after a step',
+};
+
+/** @param {v1.ServiceSummaryJson} summary */
+export function serviceHeading({ name, rollout, group, desired, running, cells, job, removed, image: fullImage }) {
+  const image = shortImage(fullImage);
+  if (removed) return `${name} is being removed`;
+  if (rollout) {
+    const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)}`;
+    if (rollout.state === 'ROLLOUT_STATE_UPDATING') return `${name} is updating to ${image}: ${done}`;
+    if (rollout.state === 'ROLLOUT_STATE_ROLLBACK_STARTED') return `${name} is rolling back to ${image}: ${done}`;
+    return `${name} ${PAUSE_LABELS[rollout.pauseCause ?? 'PAUSE_CAUSE_REQUEST'] ?? 'is paused'}: ${done} run ${image}`;
+  }
+  const progress = `${formatNumber(job ? cells?.completed : running)} of ${formatNumber(desired)}`;
+  if (group === 'GROUP_BROKEN') return `${name} is broken: ${progress} ${job ? 'completed' : `run ${image}`}`;
+  if (!desired) return `${name} is scaled to 0`;
+  if (job) return cells?.completed === desired ? `${name} has completed` : `${name} is running: ${progress} completed`;
+  return group === 'GROUP_ROLLING_OUT' ? `${name} is starting ${image}: ${progress}` : `${name} runs ${image}`;
+}
+
+/** @param {v1.NodeSummaryJson} node */
+export function nodeState({ state, availability }) {
+  if (state === 'NODE_STATE_DOWN') return 'down';
+  if (availability === 'DRAIN') return 'drained';
+  if (availability === 'PAUSE') return 'paused';
+  return state === 'NODE_STATE_READY' ? 'ready' : 'unknown';
+}
+
+/** @type {Record<string, string>} */
+const UPDATE_STATE_LABELS = {
+  updating: 'is rolling out',
+  paused: 'is paused',
+  completed: 'is rolled out',
+  rollback_started: 'is rolling back',
+  rollback_paused: 'is paused during rollback',
+  rollback_completed: 'is rolled back',
+};
+
+/** Describes an event. `description` is displayed after the name. @param {v1.EventJson} event */
+export function describeEvent({ action, type, attributes = [] }) {
+  const values = Object.fromEntries(attributes.map(({ key, value }) => [key, value ?? '']));
+  const changes = ['image', 'replicas', 'availability', 'role', 'state']
+    .filter((field) => `${field}.new` in values)
+    .map((field) => ({ field, before: values[`${field}.old`], after: values[`${field}.new`] }));
+  const lifecycleLabel = { create: type === 'node' ? 'joined' : 'was created', remove: 'was removed' }[action ?? ''];
+  return {
+    name: values.name ?? '',
+    by: values.by ?? '',
+    description: lifecycleLabel ?? UPDATE_STATE_LABELS[values['updatestate.new'] ?? ''] ?? 'changed',
+    reason: values['updatestate.error'] ?? values['updatestate.message'] ?? '',
+    changes,
+  };
+}

@@ -1,4 +1,4 @@
-# Of nodes, tasks and rollouts only ready managers are believed: one that is cut off tells how it was.
+# Alerts on nodes, tasks and rollouts use only ready managers, because a partitioned manager reports stale values.
 groups:
   - name: mure
     rules:

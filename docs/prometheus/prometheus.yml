@@ -1,4 +1,4 @@
-# Managers are started with --http-port 7372. The certificate lies beside this file, and Prometheus' user may read it:
+# Start the managers with --http-port 7372. Put the certificate next to this file, readable by the Prometheus user:
 #   mure swarm client-certificate --renewable -o prometheus.pem prometheus
 rule_files:
   - alerts.yml
@@ -17,7 +17,7 @@ scrape_configs:
         labels:
           cluster: production
 
-  # What tasks use. Each manager tells of the whole cluster. /metrics/usage/tasks has two series for each task.
+  # Resource usage of tasks. Each manager reports the whole cluster. /metrics/usage/tasks has two series per task.
   - job_name: mure-usage
     scrape_interval: 1m
     metrics_path: /metrics/usage

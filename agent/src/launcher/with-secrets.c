@@ -1,9 +1,9 @@
 /*
- * Puts secrets into variables of a container's program, of which the engine then knows nothing:
+ * Runs a container's program with secrets in its environment, without exposing them to the engine:
  *
- *     with-secrets NAME=FILE... -- PROGRAM ARGUMENT...
+ *   with-secrets NAME=FILE... -- PROGRAM ARGUMENT...
  *
- * Needs nothing of the image, not even a C library. `make` beside this file builds it for both processors.
+ * Needs nothing from the image, not even a C library. `make` in this directory builds it for both architectures.
  */
 
 #define O_RDONLY 0
@@ -12,7 +12,7 @@
 #define PROT_READ_WRITE 3
 #define MAP_PRIVATE_ANONYMOUS 0x22
 #define AT_FDCWD (-100)
-/* What the kernel takes as one variable, with its name and its end. */
+/* The kernel's size limit for one environment variable, including its name and terminator. */
 #define MOST (128 * 1024)
 #define LONGEST_PATH 4096
 
@@ -75,7 +75,7 @@ static char *room(size bytes) {
     return (char *)at;
 }
 
-/* Length of the name of an assignment. */
+/* Returns the length of NAME in NAME=VALUE. */
 static size name(const char *assignment) {
     size n = 0;
     while (assignment[n] && assignment[n] != '=') n++;
@@ -88,7 +88,7 @@ static int same(const char *one, const char *other, size n) {
     return 1;
 }
 
-/* NAME=FILE becomes NAME=what is in the file, without line ends at its end. */
+/* Turns NAME=FILE into NAME=<content of FILE>, without trailing newlines. */
 static char *filled(const char *given) {
     size n = name(given) + 1;
     char *variable = room(MOST + 1);

@@ -2,7 +2,7 @@
 # Needs gcc for x86_64, gcc-aarch64-linux-gnu and libc6-dev-arm64-cross.
 
 to = ../main/resources/dev/mure/lab
-# Linked with no C library: it takes its few functions from the one that the process has, however old that is.
+# Not linked against a C library: the few functions that it needs come from the process's own, however old that is.
 flags = -O2 -shared -fPIC -nostdlib -fno-stack-protector -U_FORTIFY_SOURCE -Wall -Wextra -Werror \
 	-Wl,--build-id=none,-z,noseparate-code,-z,norelro,-z,noexecstack -s
 

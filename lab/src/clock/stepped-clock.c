@@ -1,4 +1,4 @@
-/* The wall clock of a process, so many seconds after the right time as the file STEPPED_CLOCK says. */
+/* Offsets a process's wall clock by the number of seconds in the file named by STEPPED_CLOCK. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdlib.h>

@@ -1,12 +1,12 @@
-# shellcheck shell=bash disable=SC2016,SC2034 # scripts are for the machines' shells; words in capitals are for the page
-# A function for each section of docs/on-call.md: it causes the emergency and types the steps. Each finds three managers with a task of the
-# service web on each, and leaves them so.
+# shellcheck shell=bash disable=SC2016,SC2034 # scripts expand on the machines; upper-case variables fill placeholders
+# One function per section of docs/on-call.md, which causes the emergency and runs the documented steps. Each starts and
+# ends with three managers, each running one task of the service web.
 
 online='3 of 3 managers online'
-whole='web .* 3/3'
+all_replicas='web .* 3/3'
 stop_all='systemctl stop mure-agent.socket mure-agent mure-manager'
 
-# replace_manager NODE MANAGER: a machine that is cut off comes back as a new manager.
+# replace_manager NODE MANAGER: rejoins a disconnected machine as a new manager.
 replace_manager() {
     local section=a-manager-is-gone-for-good NODE=n$1 ADDRESS=10.77.0.$2 TOKEN
     do_step 1 "$2"
@@ -21,7 +21,7 @@ first_look() {
 }
 
 nothing_answers() {
-    # Until systemd gives up.
+    # Makes the manager fail until systemd gives up restarting it.
     for node in 1 2 3; do
         on "$node" "$stop_all"
     done
@@ -29,27 +29,27 @@ nothing_answers() {
     await 1 'systemctl is-active mure-manager' '^failed'
     on 1 'rm -r /run/mure-first'
     await 1 'mure node ls' 'cannot reach a manager'
-    see_step 2 1 'Active: failed'
+    await_step 2 1 'Active: failed'
     for node in 1 2 3; do do_step 3 "$node"; done
-    see_step 4 1 "$online" '^Leader: +n'
+    await_step 4 1 "$online" '^Leader: +n'
     await_health 1
 }
 
 a_machine_is_dead() {
     local NODE=n3 token
     step 'a manager loses power, and comes back'
-    pull_plug 3
-    see_step 1 1 'n3 +Down' 'n3.*down since'
-    see_step 5 1 "$whole"
+    power_off 3
+    await_step 1 1 'n3 +Down' 'n3.*down since'
+    await_step 5 1 "$all_replicas"
     boot 3
     await_health 1
 
     step 'a worker does not'
     on 1 'mure node demote n3'
-    cut_off 3
-    see_step 1 1 'n3 +Down'
+    disconnect 3
+    await_step 1 1 'n3 +Down'
     do_step 3 1
-    see_step 5 1 "$whole"
+    await_step 5 1 "$all_replicas"
 
     token=$(on 1 'mure swarm join-token -q manager')
     section=a-manager-is-gone-for-good do_step 3 3
@@ -58,14 +58,14 @@ a_machine_is_dead() {
     await_health 1
 }
 
-# The one that made the cluster, and that the others joined by.
+# Loses the manager that created the cluster, through which the others joined.
 a_manager_is_gone_for_good() {
     local before
     before=$(on 1 "$tasks")
-    cut_off 1
+    disconnect 1
     await 2 'mure swarm status' 'n1 .*Unreachable'
     replace_manager 1 2
-    see_step 5 1 "$online"
+    await_step 5 1 "$online"
     await_health 1
     await 1 "$tasks" "!${before//$'\n'/|}" >/dev/null
 }
@@ -78,15 +78,15 @@ a_manager_does_not_start() {
         systemctl stop mure-manager
         for log in /var/lib/mure/raft/*/current/log_*; do printf "not what was written" | dd of="$log" bs=1 seek=100 conv=notrunc status=none; done
         systemctl start --no-block mure-manager'
-    see_step 1 1 'mure manager: .*damaged' | tail -n 4
+    await_step 1 1 'mure manager: .*damaged' | tail -n 4
     do_step 2 2
     do_step 3 1
     do_step 4 1
-    see_step 1 1 'standing by' >/dev/null
+    await_step 1 1 'standing by' >/dev/null
     do_step 5 2
-    see_step 6 1 "$online"
+    await_step 6 1 "$online"
     await_health 1
-    still_run 1 "$before"
+    assert_still_running 1 "$before"
 }
 
 a_manager_is_locked() {
@@ -97,7 +97,7 @@ a_manager_is_locked() {
     await 3 'mure node ls' 'Swarm is encrypted and needs to be unlocked'
     key=$(do_step 1 1)
     input=$key do_step 2 3
-    see_step 3 3 "$online"
+    await_step 3 3 "$online"
     on 1 'mure swarm update --autolock=false'
     await_health 3
 }
@@ -105,16 +105,16 @@ a_manager_is_locked() {
 most_managers_are_gone() {
     local before
     before=$(on 2 "$tasks")
-    cut_off 1
-    cut_off 3
+    disconnect 1
+    disconnect 3
     await 2 'mure service ls' '2 of 3 managers are unreachable'
-    see_step 1 2 '1 of 3 managers online' "$whole"
+    await_step 1 2 '1 of 3 managers online' "$all_replicas"
     do_step 4 2
     do_step 5 2
     replace_manager 1 2
     replace_manager 3 2
-    see_step 7 2 "$online" "$whole"
-    still_run 2 "$before"
+    await_step 7 2 "$online" "$all_replicas"
+    assert_still_running 2 "$before"
     await_health 2
 }
 
@@ -125,18 +125,18 @@ all_managers_are_gone() {
     on 2 'mure swarm leave'
     await 1 'mure node rm n2; mure node ls' 'n3 +Ready' '!n2 +(Ready|Down)' >/dev/null
     section=a-manager-is-gone-for-good do_step 3 2
-    await 1 'mure service ls' "$whole"
+    await 1 'mure service ls' "$all_replicas"
     on 1 "echo 'correct horse' >$PASSPHRASE_FILE; mure swarm backup --force --passphrase-file $PASSPHRASE_FILE $BACKUP"
     before=$(on 3 "$tasks")
-    cut_off 1
+    disconnect 1
 
     cp -p "$work"/shared1/{backup.mure,passphrase} "$work/shared2/"
     do_step 2 2
     do_step 3 2
     do_step 4 3
     replace_manager 1 2
-    see_step 7 2 'n1 +Ready' 'n2 .*Ready' 'n3 +Ready' '!Down' "$whole"
-    still_run 3 "$before"
+    await_step 7 2 'n1 +Ready' 'n2 .*Ready' 'n3 +Ready' '!Down' "$all_replicas"
+    assert_still_running 3 "$before"
     on 2 'mure node promote n3'
     await_health 2
 }
@@ -147,30 +147,30 @@ a_node_takes_no_tasks() {
     on 3 "touch /run/with-engine; systemctl start docker; runtime=docker; $runtime"
     on 1 'mure node update --availability active n3'
     on 3 'systemctl stop docker.socket docker'
-    see_step 1 1 'the container engine is in trouble'
-    see_step 2 3 '^wrong +engine'
+    await_step 1 1 'the container engine is in trouble'
+    await_step 2 3 '^wrong +engine'
     do_step 3 3
-    see_step 4 1 'n3 +Ready +Active' '!trouble'
+    await_step 4 1 'n3 +Ready +Active' '!trouble'
     on 3 "rm /run/with-engine; runtime=process; $runtime; systemctl stop docker.socket docker containerd"
     await_health 1
 }
 
 a_port_answers_on_one_node_only() {
     local SERVICE=hello PORT=8080 ADDRESS=10.77.0.1
-    image hello 1 '["/usr/bin/perl", "-MIO::Socket::INET", "-e", "$door = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1); while ($client = $door->accept) { 1 while <$client> =~ /\\S/; print $client qq(HTTP/1.0 200 OK\\r\\n\\r\\nHello\\n); close $client }"]'
+    image hello 1 '["/usr/bin/perl", "-MIO::Socket::INET", "-e", "$server = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1); while ($client = $server->accept) { 1 while <$client> =~ /\\S/; print $client qq(HTTP/1.0 200 OK\\r\\n\\r\\nHello\\n); close $client }"]'
     on 1 'nft "table ip wall { chain in { type filter hook input priority 0; tcp dport 7373 drop; }; }"
         mure service create --quiet --name hello --update-monitor 1s --constraint node.hostname==n1 --publish 8080:80 hello:1'
-    see_step 4 3 '^Hello'
-    ADDRESS=10.77.0.2 see_step 4 3 'curl: \('
-    see_step 1 1 '8080'
-    see_step 2 2 '^active' '^wrong .*10.77.0.1:7373'
+    await_step 4 3 '^Hello'
+    ADDRESS=10.77.0.2 await_step 4 3 'curl: \('
+    await_step 1 1 '8080'
+    await_step 2 2 '^active' '^wrong .*10.77.0.1:7373'
     on 1 'nft delete table ip wall'
-    see_step 2 2 '^ok .*10.77.0.1:7373'
-    for ADDRESS in 10.77.0.{1,2,3}; do see_step 4 3 '^Hello'; done
+    await_step 2 2 '^ok .*10.77.0.1:7373'
+    for ADDRESS in 10.77.0.{1,2,3}; do await_step 4 3 '^Hello'; done
     on 1 'mure service rm hello'
 }
 
-# The data directory gets a small disk of its own.
+# Moves the data directory to a small file system of its own.
 disk_full() {
     on 3 "$stop_all"'
         cp -a /var/lib/mure /root/data
@@ -182,10 +182,10 @@ disk_full() {
         cat /dev/zero >/var/lib/mure/raft-left-1/log || true
         systemctl start --no-block mure-manager'
     await 3 'journalctl -u mure-manager -n 10 --no-pager' 'only 0 MiB are free'
-    see_step 1 3 '100% /var/lib/mure$'
+    await_step 1 3 '100% /var/lib/mure$'
     do_step 2 3
     do_step 3 3
-    see_step 4 3 "$online" '!n3.*since'
+    await_step 4 3 "$online" '!n3.*since'
     on 3 "$stop_all docker.socket docker containerd"'
         cp -a /var/lib/mure /root/data
         umount /var/lib/mure
@@ -209,7 +209,7 @@ a_node_missed_a_new_root_certificate() {
         TOKEN=$(do_step 1 1)
         do_step 2 3
         do_step 3 3
-        see_step 4 1 'n3 +Ready' '!Unreachable'
+        await_step 4 1 'n3 +Ready' '!Unreachable'
     done
     on 1 'mure node promote n3'
     await_health 3
@@ -220,13 +220,13 @@ a_service_has_too_few_tasks() {
     local SERVICE=web
     image web bad '["/bin/sh", "-c", "echo no database; exit 1"]'
     await 1 'mure service update --quiet --image web:bad web' paused
-    see_step 1 1 'non-zero exit' 'web\.[0-9].*\| no database'
+    await_step 1 1 'non-zero exit' 'web\.[0-9].*\| no database'
     do_step 2 1
-    see_step 3 1 "$whole"
+    await_step 3 1 "$all_replicas"
     await_health 1
 }
 
-# All machines are off for a hundred days. Their clocks stay ahead, as far as Mure's programs can tell.
+# Simulates all machines being off for 100 days. The clocks of Mure's processes stay ahead afterwards.
 certificates_are_over() {
     local NAME=ann certificate='cksum /var/lib/mure/certificates/node.pem' before=()
     for node in 1 2 3; do
@@ -241,5 +241,5 @@ certificates_are_over() {
     for node in 1 2 3; do await "$node" "$certificate" "!${before[node]}" >/dev/null; done
     await_health 1
     do_step 3 1
-    see_step 4 1 'n1 .*Ready' 'n2 +Ready' 'n3 +Ready'
+    await_step 4 1 'n1 .*Ready' 'n2 +Ready' 'n3 +Ready'
 }

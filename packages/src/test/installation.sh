@@ -1,12 +1,12 @@
-# shellcheck shell=bash disable=SC2016 # scripts are for the machines' shells
-# From the package to a cluster and back. Each part finds three managers with the service web, and leaves them so.
+# shellcheck shell=bash disable=SC2016 # scripts expand on the machines
+# Tests from package installation to removal. Each part starts and ends with three managers and the service web.
 
-# The processes of the tasks of web on a machine, which may have none. Not grep itself.
+# Lists the task processes of web on a machine, if any. The brackets keep grep from matching itself.
 tasks='grep -sl "10000[0]" /proc/[0-9]*/cmdline || true'
 
 install_machines() {
     step 'three machines'
-    make_machines
+    create_machines
     for node in 1 2 3; do
         cp "$deb" "$work/shared$node/mure.deb"
         cp "$older" "$work/shared$node/older.deb"
@@ -14,17 +14,17 @@ install_machines() {
     done
 }
 
-# After a part has failed.
-clear_machines() {
+# Resets the machines after a part has failed.
+reset_machines() {
     for node in 1 2 3; do
-        ! is_up "$node" || pull_plug "$node"
+        ! is_up "$node" || power_off "$node"
         rm -rf "$work/root$node"/{etc/mure,var/lib/mure/*,var/lib/mure-*,etc/systemd/system/*.wants/mure-*} "$work/shared$node/script"
         boot "$node"
         on "$node" '[ -e /usr/bin/mure ] || dpkg -i /shared/mure.deb'
     done
 }
 
-# image NAME TAG ENTRYPOINT: on all machines.
+# image NAME TAG ENTRYPOINT: creates an image on all machines.
 image() {
     for node in 1 2 3; do
         local directory=$work/root$node/var/lib/mure-agent/images/$1/$2
@@ -33,13 +33,13 @@ image() {
     done
 }
 
-make_cluster() {
+create_cluster() {
     step 'the first node'
-    local began=$SECONDS worker manager
+    local started=$SECONDS worker manager
     on 1 'mure swarm init --runtime process'
     for tag in 1 2; do image web $tag '["/bin/sleep", "100000"]'; done
     on 1 'mure service create --quiet --name web --update-monitor 1s web:1'
-    echo "From the installed package to the first service: $((SECONDS - began)) s"
+    echo "From the installed package to the first service: $((SECONDS - started)) s"
 
     step 'a worker and a manager join, and the worker is promoted'
     worker=$(on 1 'mure swarm join-token -q worker')
@@ -50,7 +50,7 @@ make_cluster() {
     await_health 2
 }
 
-# As a machine sees it. Then each node has one task of web.
+# await_health NODE: waits until NODE reports a healthy cluster, with one task of web on each node.
 await_health() {
     await "$1" 'mure swarm status; echo $(mure node ls --format "{{.Status}}")' '3 of 3 managers online' '^Ready Ready Ready$' >/dev/null
     local spread='echo $(mure service ps web --filter desired-state=running --format "{{.Node}}" | sort)'
@@ -58,24 +58,24 @@ await_health() {
     await "$1" "$spread; mure service ls" '^n1 n2 n3$' 'web .* 3/3' >/dev/null
 }
 
-# still_run NODE TASKS: what `tasks` said earlier.
-still_run() {
+# assert_still_running NODE TASKS: TASKS is earlier output of the `tasks` script.
+assert_still_running() {
     [ -n "$2" ] && on "$1" "ls ${2//$'\n'/ }" >/dev/null || fail "n$1 does not run the tasks that it had: $2"
 }
 
 rpm() {
-    local there=$work/root-rpm before
-    files() { find "$there" ! -type d ! -path '*/.rpmdb/*' ! -path '*/etc/*' | sort; }
-    cp -a "$base" "$there"
+    local rpm_root=$work/root-rpm before
+    files() { find "$rpm_root" ! -type d ! -path '*/.rpmdb/*' ! -path '*/etc/*' | sort; }
+    cp -a "$base" "$rpm_root"
     before=$(files)
-    # Debian's rpm knows nothing of what is installed there.
-    command rpm --root "$there" --nodeps --install "$rpm"
-    grep '^mure:' "$there/etc/passwd"
-    "$there/usr/bin/mure" --version
-    ls "$there/usr/share/man/man1/mure-manager.1" "$there/usr/share/doc/mure/on-call.md" "$there/usr/lib/mure/licenses/THIRD-PARTY.txt"
-    command rpm --root "$there" --erase mure
+    # --nodeps, because rpm does not see the installed Debian packages.
+    command rpm --root "$rpm_root" --nodeps --install "$rpm"
+    grep '^mure:' "$rpm_root/etc/passwd"
+    "$rpm_root/usr/bin/mure" --version
+    ls "$rpm_root/usr/share/man/man1/mure-manager.1" "$rpm_root/usr/share/doc/mure/on-call.md" "$rpm_root/usr/lib/mure/licenses/THIRD-PARTY.txt"
+    command rpm --root "$rpm_root" --erase mure
     [ "$before" = "$(files)" ] || fail 'the .rpm left something behind'
-    rm -r "$there"
+    rm -r "$rpm_root"
 }
 
 manual() {
@@ -88,7 +88,8 @@ manual() {
 }
 
 tutorial() {
-    # The first agent has listened on loopback until it learned its manager's address. Firewalls know of no other port.
+    # The first agent listened on loopback until it learned its manager's address. It must keep the standard port, the
+    # only one that firewalls allow.
     await 2 'mure doctor' '^ok .*10.77.0.1:7373' '^ok .*10.77.0.3:7373'
     on 1 'mure service inspect --pretty web
         mure service update --image web:2 web
@@ -101,7 +102,7 @@ tutorial() {
     await_health 1
 }
 
-# Machine by machine, and tasks are left alone.
+# Upgrades one machine at a time. Tasks must keep running.
 upgrade() {
     local programs='systemctl show --property=MainPID mure-manager mure-agent' before=() old
     for node in 2 3 1; do
@@ -111,22 +112,22 @@ upgrade() {
         await_health "$node"
         [ "$old" != "$(on "$node" "$programs")" ] || fail "n$node still runs the old programs"
     done
-    on 1 'mure service scale web=4' # by now each agent has said what it runs
-    for node in 1 2 3; do still_run "$node" "${before[node]}"; done
+    on 1 'mure service scale web=4' # after this, every agent has reported its tasks
+    for node in 1 2 3; do assert_still_running "$node" "${before[node]}"; done
     on 1 'mure service scale web=3'
     await_health 1
 }
 
 restarts() {
     step 'a connection goes on while its agent is restarted'
-    image loud 1 '["/usr/bin/perl", "-MIO::Socket::INET", "-e", "$door = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1); while ($client = $door->accept) { next if fork; print $client uc while <$client>; exit }"]'
+    image loud 1 '["/usr/bin/perl", "-MIO::Socket::INET", "-e", "$server = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1); while ($client = $server->accept) { next if fork; print $client uc while <$client>; exit }"]'
     on 1 'mure service create --quiet --name loud --update-monitor 1s --constraint node.hostname==n1 --publish 8080:80 loud:1
 bash -e <<"TALK"
-say() { echo "$1" >&3; read -r -t 20 said <&3; [ "$said" = "$2" ]; }
+expect_reply() { echo "$1" >&3; read -r -t 20 reply <&3; [ "$reply" = "$2" ]; }
 exec 3<>/dev/tcp/127.0.0.1/8080
-say before BEFORE
+expect_reply before BEFORE
 systemctl restart mure-agent
-say after AFTER
+expect_reply after AFTER
 TALK
 mure service rm loud'
 
@@ -142,7 +143,7 @@ mure service rm loud'
 
     step 'root runs commands and a manager by hand on the directory of the service'
     on 3 'systemctl stop mure-manager
-        mure manager recover --data-dir /var/lib/mure || true # the others may lead
+        mure manager recover --data-dir /var/lib/mure || true # the other managers may have a leader
         mure manager --data-dir /var/lib/mure >/dev/null 2>&1 &
         for i in $(seq 100); do [ -S /var/lib/mure/mure.sock ] && break; sleep 0.3; done
         kill -9 $!; wait $! || true
@@ -151,14 +152,14 @@ mure service rm loud'
 }
 
 reboot() {
-    on 3 'systemctl reboot' 1 || true # nobody may be left to answer
+    on 3 'systemctl reboot' 1 || true # the machine may go down before it responds
     await_down 3 60 || fail 'n3 takes more than a minute to shut down'
     boot 3
     await_health 3
     await 3 'docker --host unix:///run/mure/docker.sock service ls' ' web '
 }
 
-# A node leaves, and the package goes.
+# A node leaves the cluster, and the package is removed.
 removal() {
     on 2 'mure node demote n2; mure swarm leave'
     await 2 'systemctl is-enabled mure-manager mure-agent; systemctl is-active mure-manager mure-agent mure-agent.socket' '!^(enabled|active)'
@@ -171,5 +172,5 @@ removal() {
     before=$(on 3 "$tasks")
     on 3 'dpkg --remove mure'
     await 3 'grep -l "dev[.]mure" /proc/[0-9]*/cmdline; systemctl is-active mure-agent.socket' '!^(/|active)'
-    still_run 3 "$before"
+    assert_still_running 3 "$before"
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The machines n1 to n3, at 10.77.0.1 to 3: containers of systemd-nspawn in a network of their own. They get their orders through a directory, so
-# also while they are cut off.
+# The machines n1 to n3, at 10.77.0.1 to 3: systemd-nspawn containers in a private network. They receive commands
+# through a shared directory, which also works while they are disconnected.
 
 base=$PWD/target/debian
 work=$(mktemp -d /tmp/mure-check.XXXXXX)
@@ -13,7 +13,7 @@ fail() {
     exit 1
 }
 
-# on NODE SCRIPT [SECONDS]: runs a script as root, prints what it wrote, and ends as it did.
+# on NODE SCRIPT [SECONDS]: runs a script as root, prints its output, and returns its exit code.
 on() {
     local shared=$work/shared$1 deadline=$((SECONDS + ${3:-150}))
     rm -f "$shared/code"
@@ -24,31 +24,32 @@ on() {
     return "$(cat "$shared/code" 2>/dev/null || echo 124)"
 }
 
-# await NODE SCRIPT PATTERN...: runs it until what it writes has all of these, however it ends. A pattern behind a ! must be missing.
+# await NODE SCRIPT PATTERN...: reruns the script until its output matches all patterns, ignoring its exit code. A
+# pattern that starts with ! must not match.
 await() {
-    local node=$1 script=$2 deadline=$((SECONDS + 60)) said pattern
+    local node=$1 script=$2 deadline=$((SECONDS + 60)) output pattern
     shift 2
     while :; do
-        said=$(on "$node" "set +e; $script") || true
+        output=$(on "$node" "set +e; $script") || true
         for pattern; do
             case $pattern in
-                !*) grep -Eq -- "${pattern#!}" <<<"$said" || continue ;;
-                *) grep -Eq -- "$pattern" <<<"$said" && continue ;;
+                !*) grep -Eq -- "${pattern#!}" <<<"$output" || continue ;;
+                *) grep -Eq -- "$pattern" <<<"$output" && continue ;;
             esac
-            [ $SECONDS -lt $deadline ] || fail "n$node: waited in vain for '$pattern' of: $script"$'\n'"$said"
+            [ $SECONDS -lt $deadline ] || fail "n$node: waited in vain for '$pattern' of: $script"$'\n'"$output"
             sleep 1
             continue 2
         done
-        printf '%s\n' "$said"
+        printf '%s\n' "$output"
         return
     done
 }
 
-# To the others that is a machine without power.
-cut_off() { on "$1" 'ip link set host0 down'; }
+# To the other machines, this looks like a power failure.
+disconnect() { on "$1" 'ip link set host0 down'; }
 reconnect() { on "$1" 'ip link set host0 up'; }
 
-make_base() {
+create_base() {
     local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io units=$base/etc/systemd/system
     if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
         step 'a small Debian'
@@ -82,8 +83,8 @@ ORDERS
     chmod +x "$base/usr/local/bin/orders"
     ln -sf ../orders.service "$units/multi-user.target.wants/orders.service"
 
-    # An engine answers in such a machine, but runs no container. So tasks are plain processes, whatever a command of the manual has asked for,
-    # and the engine runs only where a part starts it.
+    # An engine responds in these machines but cannot run containers. So tasks are plain processes, whichever runtime a
+    # documented command requests, and the engine runs only when a part starts it.
     mkdir -p "$units/mure-agent.service.d" "$base/etc/docker"
     cat >"$units/mure-agent.service.d/processes.conf" <<'UNIT'
 [Service]
@@ -95,7 +96,7 @@ UNIT
 
 boot() {
     # shellcheck disable=SC2016 # for the inner shell
-    # Not `ip netns exec`, which hides the control groups.
+    # Not `ip netns exec`, which hides the cgroups.
     nsenter --net="/run/netns/$net" sh -c '
         for kind in systemd unified; do
             [ -d /sys/fs/cgroup/$kind ] || continue
@@ -119,8 +120,8 @@ await_down() {
     done
 }
 
-# The first process of a machine takes all others along.
-pull_plug() {
+# Killing a machine's init process kills all its other processes.
+power_off() {
     local pid
     pid=$(cat "$work/pid$1")
     # shellcheck disable=SC2046 # a list
@@ -128,7 +129,7 @@ pull_plug() {
     await_down "$1" 30
 }
 
-make_machines() {
+create_machines() {
     ip netns add "$net"
     ip netns exec "$net" ip link add mesh type bridge
     ip netns exec "$net" ip link set mesh up
@@ -142,7 +143,7 @@ make_machines() {
     done
 }
 
-keep_journals() {
+save_journals() {
     mkdir -p "$1"
     for node in 1 2 3; do
         cp "$work/console$node" "$1/"
@@ -152,7 +153,7 @@ keep_journals() {
 
 remove_machines() {
     for node in 1 2 3; do
-        ! { [ -e "$work/pid$node" ] && is_up "$node"; } || pull_plug "$node" || true
+        ! { [ -e "$work/pid$node" ] && is_up "$node"; } || power_off "$node" || true
     done
     ip netns delete "$net" 2>/dev/null || true
     rm -rf "$work"

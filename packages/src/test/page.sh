@@ -1,10 +1,11 @@
 # shellcheck shell=bash
-# Types the commands of docs/on-call.md as they stand there. A section is named by its anchor; the running part has the name of its own.
+# Runs the commands of docs/on-call.md verbatim. Sections are identified by their anchors; the default section is the
+# one named like the running part.
 
 page=$(realpath ../docs/on-call.md)
 section=''
 
-# Each line of a block of commands as: section, step, command.
+# Prints each line of each code block as: section, step, command.
 commands() {
     awk '/^## / { section = tolower(substr($0, 4)); gsub(/ /, "-", section); step = 0 }
         /^[0-9]+\. / { step = $1 + 0 }
@@ -14,7 +15,7 @@ commands() {
 
 sections() { commands | cut -d ' ' -f 1 | uniq; }
 
-# The commands of a step, with the values of variables in place of the words in capitals.
+# Prints the commands of a step, with upper-case placeholders replaced by the variables of the same name.
 script_of() {
     local text word
     text=$(commands | sed -n "s/^${section:-$part} $1 //p")
@@ -27,21 +28,21 @@ script_of() {
     printf '%s\n' "$text"
 }
 
-# do_step STEP NODE: each of its commands has to succeed. The variable `input` is what is entered when one asks.
+# do_step STEP NODE: runs a step, all of whose commands must succeed. The variable `input` is its standard input.
 do_step() {
     local script
     script=$(script_of "$1" "n$2") || return
     on "$2" "exec <<INPUT"$'\n'"${input:-}"$'\nINPUT\n'"$script"
 }
 
-# see_step STEP NODE PATTERN...: for steps that look, and are typed again until they show this.
-see_step() {
+# await_step STEP NODE PATTERN...: reruns a read-only step until its output matches the patterns.
+await_step() {
     local script
     script=$(script_of "$1" "n$2") || return
     await "$2" "$script" "${@:3}"
 }
 
-all_was_typed() {
+assert_all_steps_ran() {
     local left
     touch "$work/typed"
     left=$(commands | cut -d ' ' -f 1,2 | uniq | grep "^$part " | grep -vxFf "$work/typed") || return 0

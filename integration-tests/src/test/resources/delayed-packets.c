@@ -1,6 +1,8 @@
 /*
- * Holds back every packet that the packet filter puts into queue 0 for so many milliseconds, in their order: delayed-packets MILLISECONDS.
- * Says "ready" when it does. For kernels without netem; the messages are those of linux/netfilter/nfnetlink_queue.h.
+ * Delays every packet in netfilter queue 0, preserving their order: delayed-packets MILLISECONDS
+ *
+ * Prints "ready" once it is bound to the queue. For kernels without netem. The messages are defined in
+ * linux/netfilter/nfnetlink_queue.h.
  */
 #include <arpa/inet.h>
 #include <linux/netfilter.h>
@@ -58,7 +60,7 @@ int main(int count, char **arguments) {
     struct nfqnl_msg_config_params without_content = {.copy_mode = NFQNL_COPY_META};
     __be32 longest = htonl(HELD - 1);
 
-    prctl(PR_SET_PDEATHSIG, SIGKILL); /* Nobody is left to end it when the test is gone. */
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* Exit with the test; nothing else would stop this process. */
     queue = socket(AF_NETLINK, SOCK_RAW, NETLINK_NETFILTER);
     tell(NFQNL_MSG_CONFIG, NFQA_CFG_CMD, &bind_queue, sizeof bind_queue);
     tell(NFQNL_MSG_CONFIG, NFQA_CFG_PARAMS, &without_content, sizeof without_content);
@@ -76,7 +78,7 @@ int main(int count, char **arguments) {
                 if (message->nlmsg_type != ((NFNL_SUBSYS_QUEUE << 8) | NFQNL_MSG_PACKET)) {
                     continue;
                 }
-                /* The packet's number always comes first. */
+                /* The packet id is always the first attribute. */
                 char *attribute = (char *) NLMSG_DATA(message) + NLMSG_ALIGN(sizeof(struct nfgenmsg));
                 held[next % HELD].id = ((struct nfqnl_msg_packet_hdr *) (attribute + NLA_HDRLEN))->packet_id;
                 held[next % HELD].due = millis() + delay;

@@ -1,14 +1,14 @@
-# All programs of the shop but its database.
+# Implements all services of the shop stack except its database.
 set -eu
 /bin/busybox --install -s /bin 2>/dev/null || true
 
-ask() {
+query_db() {
     read -r _ password </run/secrets/password
     printf 'AUTH %s\r\n%s\r\nQUIT\r\n' "$password" "$1" | nc db 6379 | tr -d '\r' | grep '^:'
 }
 
 case $1 in
-    migrate) ask "RPUSH migrations $RELEASE" ;;
+    migrate) query_db "RPUSH migrations $RELEASE" ;;
     worker)
         echo "worker $RELEASE at work"
         exec sleep 3600
@@ -16,7 +16,7 @@ case $1 in
     web)
         [ "$RELEASE" != broken ] || { echo "no such release" >&2; exit 1; }
         grep -q '^tmpfs /www ' /proc/mounts
-        until migrations=$(ask 'LLEN migrations'); do :; done
+        until migrations=$(query_db 'LLEN migrations'); do :; done
         echo "release $RELEASE, $(cat /banner), migrations$migrations" | tee /www/long >/www/index.html
         exec httpd -f -p 0.0.0.0:80 -h /www
         ;;

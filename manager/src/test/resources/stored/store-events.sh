@@ -1,6 +1,7 @@
 #!/bin/sh
-# Makes what a build stores of events, for the tests that open it in every later build: MURE=PATH/bin/mure ./store-events.sh FOLDER
-# events.zip is its folder `node`, events.mure the backup. The keys in them open nothing.
+# Creates fixtures with stored events, for the tests that open them in every later version:
+#   MURE=PATH/bin/mure ./store-events.sh DIRECTORY
+# events.zip is the resulting `node` directory, and events.mure is the backup. The keys in them protect nothing.
 set -eu
 
 mkdir -p "$1/home"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Creates level-10.mure, a backup with what that level added, for the test that opens it in every later build:
-# MURE=PATH/bin/mure ./store-level-10.sh DIRECTORY
+# Creates level-10.mure, a backup that uses that level's features, for the test that opens it in every later version:
+#   MURE=PATH/bin/mure ./store-level-10.sh DIRECTORY
 # The keys in the backup protect nothing.
 set -eu
 

@@ -1,7 +1,9 @@
 #!/bin/sh
-# Makes what a build stores of secrets, configs, volumes, logins and networks, for the tests that open it in every later build:
-# MURE=PATH/bin/mure ./store-objects.sh FOLDER. Needs root, dockerd, docker and busybox; works in namespaces of its own.
-# format-2.zip is its folder `node` without `agent`, format-2.mure the backup. The keys in them open nothing.
+# Creates fixtures with stored secrets, configs, volumes, registry credentials and networks, for the tests that open
+# them in every later version:
+#   MURE=PATH/bin/mure ./store-objects.sh DIRECTORY
+# Needs root, dockerd, docker and busybox; runs in its own namespaces. format-2.zip is the resulting `node` directory
+# without `agent`, and format-2.mure is the backup. The keys in them protect nothing.
 set -eu
 
 if [ -z "${INSIDE:-}" ]; then
@@ -11,7 +13,7 @@ fi
 cd "$1"
 mure=${MURE:?is to be the launcher of the build}
 ip link set lo up
-# Agents mount their memory there.
+# Agents mount a tmpfs under /run.
 mount -t tmpfs none /run
 mkdir -p home image/bin
 export HOME=$PWD/home MURE_AOT=off XDG_CACHE_HOME=$PWD/cache DOCKER_CONFIG=$PWD/home

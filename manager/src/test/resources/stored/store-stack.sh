@@ -1,6 +1,7 @@
 #!/bin/sh
-# Makes what a build stores of a stack, for the test that opens it in every later build: MURE=PATH/bin/mure ./store-stack.sh FOLDER
-# The keys in stack.mure open nothing.
+# Creates a fixture with a stored stack, for the test that opens it in every later version:
+#   MURE=PATH/bin/mure ./store-stack.sh DIRECTORY
+# The keys in stack.mure protect nothing.
 set -eu
 
 mkdir -p "$1/home"
@@ -19,6 +20,6 @@ configs:
 END
 V=1 N=0 "$mure" stack deploy shop
 V=2 N=0 "$mure" stack deploy shop
-# Without an agent this one stays under way.
+# Without an agent, this deployment stays in progress.
 V=3 N=1 "$mure" stack deploy --detach shop
 "$mure" swarm backup stack.mure

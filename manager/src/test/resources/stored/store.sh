@@ -1,7 +1,8 @@
 #!/bin/sh
-# Makes what a build stores, for the tests that open it in every later build: MURE=PATH/bin/mure ./store.sh FOLDER
-# format-1.zip is its folder `node` without `agent`, which the tests of the agent have; format-1.mure is the backup. The keys in them open
-# nothing.
+# Creates fixtures with stored state, for the tests that open them in every later version:
+#   MURE=PATH/bin/mure ./store.sh DIRECTORY
+# format-1.zip is the resulting `node` directory without `agent`, which is a fixture of the agent's tests. format-1.mure
+# is the backup. The keys in them protect nothing.
 set -eu
 
 mkdir -p "$1"

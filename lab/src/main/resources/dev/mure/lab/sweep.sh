@@ -1,19 +1,20 @@
-# Removes what is left of the cluster in the directory $1 when standard input ends, which it does however the cluster's owner ends.
-# The line `directory` before that leaves the files.
+# Cleans up the cluster in the directory $1 when standard input is closed, which happens however the cluster's owner
+# exits. If the line `directory` is read first, the files are kept.
 
 directory=$1
 read -r keep
 
-# By variables that only managers, agents and tasks have: a user's shell or editor may well mention the directory.
+# Matches environment variables that only managers, agents and tasks have, because a user's shell or editor may also
+# mention the directory.
 processes() {
     grep -lsF -e "MURE_LAB_FOLDER=$directory/" -e "MURE_TASK_DIR=$directory/" /proc/[0-9]*/environ | cut -d / -f 3
 }
 
-# Until two looks in a row find none: a process shows no variables while it becomes another program.
+# Repeats until two consecutive scans find nothing, because a process shows no environment during exec.
 kill_all() {
-    looks=0 empty=0
-    while [ $empty -lt 2 ] && [ $looks -lt 400 ]; do
-        looks=$((looks + 1)) empty=$((empty + 1))
+    scans=0 empty=0
+    while [ $empty -lt 2 ] && [ $scans -lt 400 ]; do
+        scans=$((scans + 1)) empty=$((empty + 1))
         for pid in $(processes); do
             kill -s KILL -- "-$pid" "$pid" 2>/dev/null
             empty=0
@@ -23,7 +24,7 @@ kill_all() {
 }
 
 kill_all
-# Secrets of tasks, which agents keep in memory.
+# Removes the tasks' secrets, which agents keep in tmpfs.
 for node in "$directory"/*/node; do
     [ -f "$node" ] && IFS='=' read -r _ id <"$node" || continue
     case $id in

@@ -1,29 +1,29 @@
-# Runs the command of one task and writes down how it ended, also when nobody is there to ask any more.
-# Started as `setsid sh shim.sh FOLDER COMMAND...`. Nobody signals us: the command has a session and a group of its own.
+# Runs the command of one task and records its exit code, even if the agent is no longer running. Started as `setsid sh
+# shim.sh DIR COMMAND...`. The shim receives no signals, because the command has its own session and process group.
 #
-#   FOLDER/identity    who we are: pid, start time in clock ticks since boot, id of the boot
-#   FOLDER/command     who the command is: the same; its pid is also its session and its group
-#   FOLDER/output.log  what the command writes
-#   FOLDER/exit        the command's exit code, once it has ended
+#   DIR/identity    the shim's pid, start time in clock ticks since boot, and boot id
+#   DIR/command     the same for the command; its pid is also its session id and process group id
+#   DIR/output.log  the command's output
+#   DIR/exit        the command's exit code, once it has exited
 
 directory=$1
 shift
-# The task's PATH is for the task: it may lack what we need.
+# Only the task uses its own PATH, which may lack the tools that this script needs.
 task_path=$PATH
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 read -r pid _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ start _ </proc/$$/stat
 read -r boot </proc/sys/kernel/random/boot_id
 
-# noclobber makes the file ours or nobody's: of two shims that were started for one task only one runs the command.
+# noclobber creates the file exclusively: if two shims are started for one task, only one runs the command.
 set -C
 echo "$pid $start $boot" 2>/dev/null >"$directory/identity" || exit 0
 set +C
 
-# What the shell says of signals is not the command's output.
+# Keeps the shell's messages about signals out of the command's output.
 exec 2>/dev/null
 
-# Whoever reads the started line may signal: from then on a signal reaches the command, or ends what becomes the command.
-# The line is written by a subshell, since without a reader it costs the writer's life.
+# Once the agent has read the "started" line it may send signals: they reach the command, or kill the shell that is
+# about to exec it. A subshell writes the line, because SIGPIPE kills the writer if there is no reader.
 setsid /bin/sh -c '
     directory=$1
     PATH=$2
@@ -31,7 +31,7 @@ setsid /bin/sh -c '
     read -r pid _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ start _ </proc/$$/stat
     read -r boot </proc/sys/kernel/random/boot_id
     echo "$pid $start $boot" >"$directory/command"
-    # The agent may be one of the last to go when memory runs out. Its tasks are not.
+    # Tasks must not inherit the OOM protection of the agent.
     { echo 0 >/proc/self/oom_score_adj; } 2>/dev/null
     (echo started)
     exec "$@" </dev/null >>"$directory/output.log" 2>&1
@@ -40,5 +40,5 @@ code=$?
 
 echo "$code" >"$directory/exit.new"
 mv -f "$directory/exit.new" "$directory/exit"
-# A task ends as a whole, as a container does.
+# Kills the remaining processes of the task, as happens when a container exits.
 read -r pid _ <"$directory/command" && kill -s KILL -- "-$pid"

@@ -1,4 +1,4 @@
-# complete.zsh FOLDER WORDS: types WORDS and a tab into a zsh that has FOLDER/_mure, and prints what then stands there.
+# complete.zsh DIR WORDS: types WORDS and a tab into a zsh with DIR/_mure loaded, and prints the resulting command line.
 zmodload zsh/zpty
 export TERM=dumb HOME=$1
 zpty shell zsh -f -i

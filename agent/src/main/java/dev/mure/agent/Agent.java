@@ -160,7 +160,7 @@ final class Agent {
                     Thread.currentThread()::interrupt);
             engine.awaitFirstPoll(ENGINE_TIMEOUT);
             images.start();
-            log.info("Node {} ({}) joins by {}", nodeId, nodeName, String.join(", ", joinAddresses));
+            log.info("Node {} ({}) joining via {}", nodeId, nodeName, String.join(", ", joinAddresses));
             NodeDescription hostDescription = describeHost();
             IngressProxy ingress = new IngressProxy(nodeId, tls,
                     new LocalTaskDialer(tasks::servingContainer, runtime::endpoint, tasks::enginePorts), tunnelOptions,
@@ -206,7 +206,7 @@ final class Agent {
         if (ingressToDrain.isPresent()) {
             try (IngressProxy ingress = ingressToDrain.get()) {
                 if (ingress.openConnections() > 0) {
-                    log.info("Connections to published ports that may go on for {}: {}",
+                    log.info("Draining connections to published ports for up to {}; open: {}",
                             GoDuration.format(timeout), ingress.openConnections());
                 }
                 ingress.awaitDrained(timeout);
@@ -299,7 +299,7 @@ final class Agent {
     private LeaveClusterResponse leave(SslContext sslContext, boolean stopped) throws IOException {
         List<String> managers = managers();
         Collections.shuffle(managers, random);
-        String lastError = "none is known";
+        String lastError = "no manager is known";
         for (String manager : managers) {
             try {
                 return LeaveCall.send(sslContext, manager, stopped);

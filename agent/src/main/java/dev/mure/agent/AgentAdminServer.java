@@ -98,7 +98,7 @@ final class AgentAdminServer implements AutoCloseable {
      */
     void start() {
         if (socket.toString().length() > MAX_SOCKET_PATH) {
-            log.warn("No {}: its path is longer than {} characters", socket, MAX_SOCKET_PATH);
+            log.warn("Cannot create socket {}: its path is longer than {} characters", socket, MAX_SOCKET_PATH);
             return;
         }
         try {
@@ -120,7 +120,7 @@ final class AgentAdminServer implements AutoCloseable {
                 Files.deleteIfExists(socket);
             }
         } catch (Exception e) {
-            log.warn("{} can't be closed: {}", socket, e.getMessage());
+            log.warn("Cannot close {}: {}", socket, e.getMessage());
         }
     }
 
@@ -128,7 +128,7 @@ final class AgentAdminServer implements AutoCloseable {
         try {
             server.stop();
         } catch (TimeoutException e) {
-            log.debug("Somebody was connected to the end", e);
+            log.debug("Admin server stopped with clients still connected", e);
         }
     }
 

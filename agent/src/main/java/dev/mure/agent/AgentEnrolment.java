@@ -56,7 +56,7 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
         try {
             return new JoinResult(new RejoinRequest(directory, managers).rejoin(existing.get()), 0, 0);
         } catch (UnknownKeyException e) {
-            log.warn("The cluster does not know this node by its key: {}", e.getMessage());
+            log.warn("The cluster does not recognize this node's key: {}", e.getMessage());
             return joinWithToken(token.orElseThrow(() -> new EnrolmentRejectedException(
                     "the certificate of this node is not good now, and it gets no other one: " + e.getMessage())));
         }
@@ -71,7 +71,7 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
     /** Waits for the credentials written by a manager that is starting on the same directory. */
     private Credentials awaitManagerCredentials(CredentialFile file)
             throws EnrolmentRejectedException, IOException, InterruptedException {
-        log.info("No certificate and no token: waiting for a manager that is started on {}", directory.path());
+        log.info("No certificate and no token: waiting for a manager to start on {}", directory.path());
         Deadline deadline = Deadline.after(LOCAL_MANAGER_TIMEOUT);
         while (!deadline.isExpired()) {
             Optional<Credentials> credentials = file.read();

@@ -39,7 +39,7 @@ public final class AgentMain {
         try {
             exitCode = run(args, System.getenv(), System.out, System.err);
         } catch (RuntimeException | Error e) {
-            System.err.println("mure agent: ended by a bug");
+            System.err.println("mure agent: internal error");
             e.printStackTrace();
         } finally {
             // Not exit(): after a signal, the shutdown hook may be waiting for this thread.
@@ -91,7 +91,7 @@ public final class AgentMain {
             Optional<FileLock> lock = directory.lock("agent");
             if (lock.isEmpty()) {
                 err.println(
-                        "mure agent: another agent uses " + dataDir + "; end it, or give this one its own --data-dir");
+                        "mure agent: another agent uses " + dataDir + "; stop it, or give this one its own --data-dir");
                 return EXIT_FAILURE;
             }
             Path stateDir = StateDirectory.open(dataDir, options.stateDir());

@@ -41,10 +41,10 @@ import picocli.CommandLine.Spec;
 @Command(name = "mure agent", mixinStandardHelpOptions = true, sortOptions = false,
         usageHelpAutoWidth = true, description = "Runs the containers of this node for the cluster that it joins.",
         exitCodeListHeading = "%nExit codes:%n", exitCodeList = {
-            "0:It was stopped, or has left the swarm.",
-            AgentMain.EXIT_FAILURE + ":It can't run. Its last line says why.",
-            "70:A part of it failed by itself. Starting it again may help.",
-            AgentMain.EXIT_USAGE + ":The command line is wrong."},
+            "0:The agent was stopped, or has left the swarm.",
+            AgentMain.EXIT_FAILURE + ":The agent can't run. Its last line of output gives the reason.",
+            "70:Internal error. A restart may help.",
+            AgentMain.EXIT_USAGE + ":Invalid command line."},
         footer = {
             "",
             "A node that joins needs a token: get one on a manager with 'mure swarm join-token worker'. An agent on a manager's"
@@ -63,42 +63,44 @@ final class AgentOptions {
     private static final String TCP_SCHEME = "tcp://";
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Where the node keeps what it knows. A manager and an agent with the same directory are one node."
-                    + " Default: $MURE_DATA_DIR, else /var/lib/mure for root, else ~/.local/share/mure")
+            description = "Directory for the node's state. A manager and an agent with the same directory are one"
+                + " node. Default: $MURE_DATA_DIR, else /var/lib/mure for root, else ~/.local/share/mure")
     private @Nullable Path dataDir;
 
     @Option(names = "--state-dir", paramLabel = "DIR",
-            description = "Where the agent keeps what is its own, for a data directory that belongs to another user. What an agent has left"
-                    + " in the data directory is taken along. Default: agent in the data directory")
+            description = "Directory for the agent's own state, if the data directory belongs to another user."
+                + " Existing agent state in the data directory is migrated. Default: agent in the data"
+                + " directory")
     private @Nullable Path stateDir;
 
     @Option(names = "--name", paramLabel = "NAME", description = "Name of the node. Default: the host name.")
     private @Nullable String name;
 
     @Option(names = "--join", paramLabel = "HOST:PORT", split = ",", defaultValue = "127.0.0.1:7370",
-            description = "Managers to join by. All others are learned from them. Default: ${DEFAULT-VALUE}")
+            description = "Managers to join. The others are discovered through them. Default: ${DEFAULT-VALUE}")
     private List<String> join =
             List.of();
 
     @Option(names = "--advertise", paramLabel = "HOST[:PORT]",
-            description = "At which address other agents reach this one, to pass on connections to published ports. Default: the one"
-                    + " from which it reaches its manager")
+            description = "Address that other agents use to forward connections for published ports to this node."
+                + " Default: the local address of its connection to a manager")
     private @Nullable String advertise;
 
     @Option(names = "--listen", paramLabel = "HOST:PORT",
-            description = "Where it listens for them. Default: port 7373, on loopback if --advertise is on it, else on all addresses")
+            description = "Listen address for connections from other agents. Default: port 7373, on loopback if"
+                + " --advertise is a loopback address, else on all addresses")
     private @Nullable String listen;
 
     @Option(names = "--token", paramLabel = "TOKEN",
-            description = "Join token, needed once. Other users of the machine see a command line: --token-file or the variable"
-                    + " is better. Default: $MURE_JOIN_TOKEN")
+            description = "Join token, needed once. Other users of the machine can see the command line, so prefer"
+                + " --token-file or the variable. Default: $MURE_JOIN_TOKEN")
     private @Nullable String token;
 
     @Option(names = "--token-file", paramLabel = "FILE", description = "File that holds the join token.")
     private @Nullable Path tokenFile;
 
     @Option(names = "--runtime", paramLabel = "docker|process", required = true,
-            description = "What runs containers: a Docker Engine, or plain processes without isolation.")
+            description = "Container runtime: a Docker Engine, or plain processes without isolation.")
     private RuntimeName runtime =
             RuntimeName.docker;
 
@@ -112,25 +114,26 @@ final class AgentOptions {
     private @Nullable String dockerHost;
 
     @Option(names = "--bare-engine",
-            description = "docker: Tasks that mount /var/run/docker.sock get the engine's own socket. Without this they get the node's,"
-                    + " which has the swarm in it too.")
+            description = "docker: Tasks that mount /var/run/docker.sock get the engine's own socket. By default"
+                + " they get the node's socket, which also serves the swarm API.")
     private boolean bareEngine;
 
     @Option(names = "--image-cleanup", paramLabel = "PERCENT|off", defaultValue = "80",
-            description = "docker: how full the disk of the engine's data may get before images that Mure pulled and no revision"
-                    + " needs are removed, the oldest first. Default: ${DEFAULT-VALUE}")
+            description = "docker: usage of the engine's data disk above which images that Mure pulled and no"
+                + " revision needs are removed, oldest first. Default: ${DEFAULT-VALUE}")
     private String imageCleanup =
             "";
 
     @Option(names = "--generic-resource", paramLabel = "KIND=COUNT",
-            description = "Something that the node has a number of, such as gpu=2, for 'mure service create --generic-resource'; or KIND=NAME"
-                    + " for each that has a name. May be repeated. An engine's own node-generic-resources count as well.")
+            description = "Countable resource of this node, such as gpu=2, for 'mure service create"
+                + " --generic-resource'; or KIND=NAME for each named resource. May be repeated. An"
+                + " engine's own node-generic-resources count as well.")
     private List<String> genericResources =
             List.of();
 
     @Option(names = "--keep-connections", paramLabel = "DURATION",
-            description = "How long connections to published ports may go on that are open when this agent is stopped."
-                    + " Default: $MURE_KEEP_CONNECTIONS, else 3s")
+            description = "How long open connections to published ports may continue after this agent is stopped."
+                + " Default: $MURE_KEEP_CONNECTIONS, else 3s")
     private @Nullable String keepConnections;
 
     private final Map<String, String> environment;
@@ -155,8 +158,7 @@ final class AgentOptions {
         }
         if (tunnelOptions().advertisedHost().filter(WILDCARD_ADDRESSES::contains).isPresent()) {
             throw usageError(
-                    "--advertise " + advertise + " stands for all addresses: name the one at which the other machines"
-                            + " reach this one");
+                    "--advertise " + advertise + " is a wildcard address: specify the address at which the other machines reach this one");
         }
         if (listen != null && NodeAddress.parse(listen).isEmpty()) {
             throw usageError("Invalid value for option '--listen': '" + listen + "' (expected: HOST:PORT)");
@@ -331,7 +333,7 @@ final class AgentOptions {
             String ip = address.resolve().getFirst().getAddress().getHostAddress();
             return engine.replace(address.toString(), new NodeAddress(ip, address.port()).toString());
         } catch (UnknownHostException e) {
-            throw new IOException("the container engine " + engine + " is not found: its name is not known here", e);
+            throw new IOException("the container engine " + engine + " was not found: its host name can't be resolved", e);
         }
     }
 

@@ -59,7 +59,7 @@ final class AgentProcess {
         try (lock) {
             agent.run();
         } catch (InterruptedException e) {
-            log.info("Ended; containers go on");
+            log.info("Agent stopped; containers keep running");
             timeout = drainTimeout;
         } finally {
             stopped.countDown();
@@ -69,7 +69,7 @@ final class AgentProcess {
         try {
             agent.drainConnections(permit.isPresent() ? timeout : STOP_TIMEOUT);
         } catch (InterruptedException e) {
-            log.info("Ended what was still passed on");
+            log.info("Drain interrupted; closing the remaining forwarded connections");
         } finally {
             if (permit.isPresent()) {
                 permit.get().close();

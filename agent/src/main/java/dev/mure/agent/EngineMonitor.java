@@ -82,7 +82,7 @@ final class EngineMonitor implements AutoCloseable {
             if (!newProblem.isEmpty()) {
                 log.warn("{}", newProblem);
             } else if (firstPoll.getCount() == 0) {
-                log.warn("The container engine answers again");
+                log.warn("The container engine is responding again");
             }
             problem = newProblem;
         }
@@ -91,11 +91,11 @@ final class EngineMonitor implements AutoCloseable {
     private void describe() throws ContainerRuntimeException, InterruptedException {
         RuntimeDescription latest = runtime.describe();
         if (!latest.support().ignored().isEmpty() && !description.equals(Optional.of(latest))) {
-            log.info("Passed over on this node, whatever services ask for: {}",
+            log.info("Service settings ignored on this node: {}",
                     String.join(", ", latest.support().ignored()));
         }
         if (description.isEmpty()) {
-            log.info("Runs containers with {} {}", latest.runtime(), latest.version());
+            log.info("Using container runtime {} {}", latest.runtime(), latest.version());
         }
         description = Optional.of(latest);
     }

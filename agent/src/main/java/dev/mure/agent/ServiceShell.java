@@ -33,7 +33,7 @@ final class ServiceShell {
         try {
             long _ = System.in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
-            log.debug("The same as its end", e);
+            log.debug("Cannot read standard input; treating it as closed", e);
         }
     }
 
@@ -46,7 +46,7 @@ final class ServiceShell {
             try {
                 var _ = new ProcessBuilder("sh", "-c", "kill -USR1 " + shellPid).start();
             } catch (IOException e) {
-                log.warn("The service can't end before its connections have", e);
+                log.warn("Cannot signal the service's shell; the service will not stop until its connections close", e);
             }
         });
     }

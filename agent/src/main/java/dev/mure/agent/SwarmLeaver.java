@@ -65,8 +65,8 @@ final class SwarmLeaver implements LeaveHandler {
                 LeaveClusterResponse _ = managers.leave(false);
             } catch (IOException e) {
                 if (!force) {
-                    throw new IOException("no manager could be told that this node leaves: " + e.getMessage()
-                            + ". Use `--force` to stop its tasks and leave all the same", e);
+                    throw new IOException("could not notify any manager that this node is leaving: " + e.getMessage()
+                            + ". Use `--force` to stop its tasks and leave anyway", e);
                 }
                 forced = true;
             }
@@ -78,7 +78,7 @@ final class SwarmLeaver implements LeaveHandler {
     /** Starts draining the node, once the cluster has recorded that it is leaving. Idempotent. */
     void startLeaving() {
         if (started.compareAndSet(false, true)) {
-            log.info("This node leaves the swarm: its tasks are stopped");
+            log.info("Leaving the swarm; stopping this node's tasks");
             Thread.ofVirtual().name("departure").start(this::drain);
         }
     }
@@ -105,7 +105,7 @@ final class SwarmLeaver implements LeaveHandler {
                     boolean awaitingManagers =
                             !forced && System.nanoTime() - lastContactNanos < MANAGER_TIMEOUT.toNanos();
                     if (!awaitingManagers && tasks.haveAllTerminated()) {
-                        log.warn("The managers did not hear that this node has left: {}", e.getMessage());
+                        log.warn("Cannot notify the managers that this node has left: {}", e.getMessage());
                         drained.countDown();
                     }
                 }
@@ -122,7 +122,7 @@ final class SwarmLeaver implements LeaveHandler {
         try {
             LeaveClusterResponse _ = managers.leave(true);
         } catch (IOException e) {
-            log.warn("The managers will miss this node before they take it for down: {}", e.getMessage());
+            log.warn("Cannot report shutdown; the managers will mark this node down after a timeout: {}", e.getMessage());
         }
         tasks.removeAll();
         Deadline deadline = Deadline.after(CONTAINER_REMOVAL_TIMEOUT);
@@ -130,7 +130,7 @@ final class SwarmLeaver implements LeaveHandler {
             Thread.sleep(POLL_INTERVAL);
         }
         if (!tasks.taskIdsWithContainer().isEmpty()) {
-            log.warn("The containers of these tasks are still there: {}", tasks.taskIdsWithContainer());
+            log.warn("Containers were not removed for tasks: {}", tasks.taskIdsWithContainer());
         }
     }
 }

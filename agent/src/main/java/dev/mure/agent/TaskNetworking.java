@@ -55,7 +55,7 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
     private volatile Optional<Components> components = Optional.empty();
     private volatile RouteTable routes = RouteTable.EMPTY;
     private volatile NetworkMembership membership =
-            NetworkMembership.newBuilder().setTrouble("the agent has not looked yet").build();
+            NetworkMembership.newBuilder().setTrouble("the agent has not checked yet").build();
     private final CountDownLatch firstPoll = new CountDownLatch(1);
     private final Thread membershipPoller =
             Thread.ofVirtual().name("network-membership").unstarted(this::pollMembership);

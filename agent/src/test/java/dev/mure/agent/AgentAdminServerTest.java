@@ -37,7 +37,7 @@ class AgentAdminServerTest {
             assertThat(send(LIST)).startsWith("HTTP/1.1 400").contains("This node is not a swarm manager.");
             Files.createFile(directory.resolve(DataDirectory.MANAGER_IDENTITY));
             assertThat(send(LIST)).startsWith("HTTP/1.1 503").contains("\"code\":\"unavailable\"")
-                    .contains("its manager does not run: mure manager --data-dir " + directory);
+                    .contains("its manager is not running: mure manager --data-dir " + directory);
         }
     }
 

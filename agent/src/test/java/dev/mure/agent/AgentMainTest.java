@@ -80,7 +80,7 @@ class AgentMainTest {
             --runtime docker --docker-host tcp://a_b | Invalid address of the container engine: 'tcp://a_b'
             --runtime docker --join ::1:7370      | Invalid value for option '--join': '::1:7370' (expected: HOST:PORT)
             --runtime process --advertise a:b     | Invalid value for option '--advertise': 'a:b' (expected: HOST or HOST:PORT)
-            --runtime process --advertise [::]:1  | --advertise [::]:1 stands for all addresses: name the one
+            --runtime process --advertise [::]:1  | --advertise [::]:1 is a wildcard address: specify the address
             --runtime process --listen 10.0.0.1   | Invalid value for option '--listen': '10.0.0.1' (expected: HOST:PORT)
             --runtime process --token secret      | --token: not a join token (expected: MURETKN-1-…
             --runtime process --keep-connections 5 | Invalid value for option '--keep-connections': '5' (expected: a duration such as 10s,
@@ -250,7 +250,7 @@ class AgentMainTest {
             manager.letIn(directory.resolve("data"));
             Process agent = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
             Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(directory.resolve("misled.err")).content()
-                    .contains("No session, trying on", "the certificate is not of this cluster",
+                    .contains("No session with a manager; retrying", "the certificate is not of this cluster",
                             "of a root that replaced its old one", "Connection refused"));
             agent.destroy();
             assertThat(agent.waitFor()).isZero();

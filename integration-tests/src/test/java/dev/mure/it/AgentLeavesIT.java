@@ -71,7 +71,7 @@ class AgentLeavesIT {
             manager.process().terminate();
             CliResult stopped = own.cli(own.agentHost("m1")).run("service", "ls");
             assertThat(stopped.err())
-                    .contains("its manager does not run: mure manager --data-dir " + manager.dataDir());
+                    .contains("its manager is not running: mure manager --data-dir " + manager.dataDir());
             assertThat(stopped.exitCode()).isEqualTo(3);
             manager.process().start();
             own.awaitComplete();

@@ -59,7 +59,7 @@ class EngineTroubleIT {
                 .containsPattern("\"Unsupported\":\\[[^]]*\"resources.limits.nano_cpus\"")
                 .contains("\"Ignored\":[\"resources.limits.memory_bytes\"");
         await("it is warned of").atMost(LocalCluster.SETTLE_LIMIT).until(() -> cluster.agent("a2").log()
-                .contains("Passed over on this node, whatever services ask for: resources.limits.memory_bytes"));
+                .contains("Service settings ignored on this node: resources.limits.memory_bytes"));
 
         create("half", 2, "--limit-cpu", "0.5");
         assertThat(cluster.control().tasks("half")).as("would be refused elsewhere")

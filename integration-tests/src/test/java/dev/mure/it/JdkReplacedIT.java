@@ -49,7 +49,7 @@ class JdkReplacedIT {
             assertThat(agent.start().waitFor()).isEqualTo(1);
         }
         assertThat(output).content()
-                .contains("Runs containers with process", "there is no join token")
+                .contains("Using container runtime process", "there is no join token")
                 .doesNotContain("Cannot run program");
     }
 

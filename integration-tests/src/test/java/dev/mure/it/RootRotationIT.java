@@ -60,7 +60,7 @@ class RootRotationIT {
 
         away.start();
         await("the node that was away does not trust the others").atMost(LocalCluster.SETTLE_LIMIT)
-                .until(() -> away.log().contains("which takes a new join token to follow"));
+                .until(() -> away.log().contains("which requires a new join token"));
         away.kill();
         cluster.withFreshToken(away).start();
         // Its command holds the token that it joined with, which says nothing about the new root.

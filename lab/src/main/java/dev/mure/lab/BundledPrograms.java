@@ -42,7 +42,7 @@ final class BundledPrograms {
                     PosixFilePermissions.fromString("rwx------"));
             if (!Files.isExecutable(launcher)) {
                 throw new LabFailure("no program may run in " + ClusterFolder.PARENT
-                        + ": unpack Mure's archive, and name it with -Dmure.dist=FOLDER");
+                        + ": unpack Mure's archive, and name it with -Dmure.dist=DIR");
             }
             return Optional.of(new Distribution(launcher, jdkEnvironment()));
         } catch (IOException e) {

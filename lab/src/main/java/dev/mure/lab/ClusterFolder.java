@@ -46,7 +46,7 @@ public final class ClusterFolder implements AutoCloseable {
         try {
             return new ClusterFolder(Files.createTempDirectory(PARENT, prefix));
         } catch (IOException e) {
-            throw new LabFailure("cannot make a cluster's directory in " + PARENT + ": " + e.getMessage(), e);
+            throw new LabFailure("cannot create a cluster directory in " + PARENT + ": " + e.getMessage(), e);
         }
     }
 

@@ -79,7 +79,7 @@ public final class ClusterReader {
                     lastFailure = endpoint + ": " + e;
                 }
             }
-            Polling.sleepOrTimeOut("an answer to " + method + "; the last try: " + lastFailure, startNanos, TIMEOUT);
+            Polling.sleepOrTimeOut("a response to " + method + "; last attempt: " + lastFailure, startNanos, TIMEOUT);
         }
     }
 }

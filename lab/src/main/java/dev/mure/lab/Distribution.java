@@ -53,7 +53,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         Path launcher = directory.resolve("bin/mure");
         if (!Files.isExecutable(launcher)) {
             throw new LabFailure(
-                    launcher + " is missing: build it with `mvn package`, or name another with -Dmure.dist=FOLDER");
+                    launcher + " is missing: build it with `mvn package`, or name another with -Dmure.dist=DIR");
         }
         Distribution distribution = new Distribution(launcher, environment);
         if (Files.isWritable(launcher.getParent())) {
@@ -77,11 +77,11 @@ public record Distribution(Path launcher, Map<String, String> environment) {
             Process process = builder.start();
             if (!process.waitFor(TRAINING_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure("mure aot-cache did not end within " + TRAINING_TIMEOUT_SECONDS + " s");
+                throw new LabFailure("mure aot-cache did not exit within " + TRAINING_TIMEOUT_SECONDS + " s");
             }
             String output = Files.readString(logFile);
             if (output.contains("starts stay slower")) {
-                throw new LabFailure("mure aot-cache made none: " + output);
+                throw new LabFailure("mure aot-cache created no cache: " + output);
             }
             Files.delete(logFile);
         } catch (IOException e) {

@@ -251,7 +251,7 @@ public final class LocalCluster implements AutoCloseable {
     public void cut(Collection<String> sideA, Collection<String> sideB) {
         Stream.concat(sideA.stream(), sideB.stream()).forEach(this::requireNode);
         if (!Collections.disjoint(sideA, sideB)) {
-            throw new IllegalArgumentException("no node can be on both sides of a cut: " + sideA + " from " + sideB);
+            throw new IllegalArgumentException("no node can be on both sides of a partition: " + sideA + " from " + sideB);
         }
         sideA.forEach(node -> sideB.forEach(other -> network.separate(node, other)));
     }
@@ -438,7 +438,7 @@ public final class LocalCluster implements AutoCloseable {
     private Optional<ManagerNode> runningLeader() {
         // Otherwise the exit of the only manager would be reported as a timeout.
         if (managers.values().stream().noneMatch(manager -> manager.process().isAlive())) {
-            throw new LabFailure("no manager runs");
+            throw new LabFailure("no manager is running");
         }
         return reader().nodes().stream().filter(NodeView::getLeader)
                 .map(node -> manager(node.getNode().getName()))
@@ -485,7 +485,7 @@ public final class LocalCluster implements AutoCloseable {
     public void clear() {
         restore();
         control().services().forEach(service -> control().remove(service.getId()));
-        Polling.until("the tasks to end", SETTLE_LIMIT, () -> reader().tasks().isEmpty() && taskProcesses().isEmpty());
+        Polling.until("the tasks to exit", SETTLE_LIMIT, () -> reader().tasks().isEmpty() && taskProcesses().isEmpty());
         steering.reset();
     }
 
@@ -498,7 +498,7 @@ public final class LocalCluster implements AutoCloseable {
     public void terminate() {
         processes().stream().filter(MureProcess::isAlive)
                 .forEach(process -> ProcessSignals.send("TERM", process.pid()));
-        Polling.until("managers and agents to end", SHUTDOWN_TIMEOUT,
+        Polling.until("managers and agents to exit", SHUTDOWN_TIMEOUT,
                 () -> processes().stream().noneMatch(MureProcess::isAlive));
     }
 

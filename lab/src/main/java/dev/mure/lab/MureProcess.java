@@ -81,7 +81,7 @@ public final class MureProcess {
     /** Fails with the last log line if the process is not running. */
     void requireAlive() {
         if (!isAlive()) {
-            throw new LabFailure(name + " ended by itself: " + log().lines().reduce("", (before, last) -> last));
+            throw new LabFailure(name + " exited unexpectedly: " + log().lines().reduce("", (before, last) -> last));
         }
     }
 
@@ -159,7 +159,7 @@ public final class MureProcess {
         try {
             if (!process.waitFor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure(name + " did not end within " + STOP_TIMEOUT.toSeconds() + " s");
+                throw new LabFailure(name + " did not exit within " + STOP_TIMEOUT.toSeconds() + " s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -90,7 +90,7 @@ final class NodeFactory {
 
     SmallDisk disk(String manager) {
         return Optional.ofNullable(disks.get(manager)).orElseThrow(
-                () -> new LabFailure(manager + " has no disk of its own: to mount one needs root"));
+                () -> new LabFailure(manager + " has no disk of its own: mounting one requires root"));
     }
 
     SteppedClock clock(String node) {

@@ -39,7 +39,7 @@ public final class RunningCli {
         try {
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure("mure " + String.join(" ", arguments) + " did not end within "
+                throw new LabFailure("mure " + String.join(" ", arguments) + " did not exit within "
                         + timeout.toSeconds() + " s; it wrote: " + out.join() + err.join());
             }
             return new CliResult(arguments, process.exitValue(), out.join(), err.join(),

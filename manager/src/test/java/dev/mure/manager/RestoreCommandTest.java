@@ -117,7 +117,7 @@ class RestoreCommandTest {
         write(InMemoryManager.TRUST.inState(), Optional.of(RIGHT));
         Path right = Files.writeString(dir.resolve("right"), "correct horse\n");
         Path wrong = Files.writeString(dir.resolve("wrong"), "correct house\n");
-        assertRefused(restore(), "is sealed with a passphrase: name its file with --passphrase-file");
+        assertRefused(restore(), "is encrypted with a passphrase: specify its file with --passphrase-file");
         assertRefused(restore("--passphrase-file", wrong.toString()), "the passphrase is wrong");
         assertRefused(restore("--passphrase"), "there is none: use --passphrase-file");
         assertThat(restore("--passphrase-file", right.toString()).exitCode()).isZero();
@@ -127,7 +127,7 @@ class RestoreCommandTest {
     void refusesWhatIsNoWholeBackup() throws IOException {
         byte[] whole = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(whole, whole.length - 1));
-        assertRefused(restore(), file + " is damaged or cut off: its checksum is wrong");
+        assertRefused(restore(), file + " is damaged or truncated: its checksum is wrong");
         Files.writeString(file, "something else, but as long as a backup may well be if it is a small one");
         assertRefused(restore(), file + " is not a backup of a Mure cluster");
         Files.delete(file);

@@ -113,7 +113,7 @@ public final class DnsServer implements AutoCloseable {
                 wakeups.drainPermits();
             }
         } catch (InterruptedException e) {
-            log.debug("No more names are answered");
+            log.debug("DNS server stopped");
         }
     }
 
@@ -129,9 +129,9 @@ public final class DnsServer implements AutoCloseable {
         if (bound.isSuccess()) {
             listening.add(listener);
             failing.remove(listener);
-            log.info("Names are answered at {}", endpoint);
+            log.info("DNS server listening on {}", endpoint);
         } else if (failing.add(listener)) {
-            log.warn("Names are not answered at {}, trying on: {}", endpoint, bound.cause().getMessage());
+            log.warn("DNS server cannot listen on {}; retrying: {}", endpoint, bound.cause().getMessage());
         }
     }
 

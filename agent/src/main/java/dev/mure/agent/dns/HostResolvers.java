@@ -31,11 +31,11 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
         try {
             List<InetSocketAddress> parsed = parse(Files.readString(file, StandardCharsets.ISO_8859_1));
             if (!parsed.equals(cached)) {
-                log.info("Names of others are asked of {}", parsed);
+                log.info("Forwarding external DNS queries to {}", parsed);
                 cached = parsed;
             }
         } catch (IOException e) {
-            log.debug("{} can't be read", file, e);
+            log.debug("Cannot read {}", file, e);
         }
         return cached;
     }
@@ -72,7 +72,7 @@ public final class HostResolvers implements Supplier<List<InetSocketAddress>> {
         try {
             return Stream.of(InetAddress.ofLiteral(text));
         } catch (IllegalArgumentException e) {
-            log.debug("Not the address of a name server: {}", text);
+            log.debug("Invalid name server address: {}", text);
             return Stream.empty();
         }
     }

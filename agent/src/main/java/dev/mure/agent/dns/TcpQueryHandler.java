@@ -59,7 +59,7 @@ final class TcpQueryHandler extends ChannelInitializer<Channel> {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            log.debug("A connection with questions for names ends", cause);
+            log.debug("Closing DNS connection", cause);
             var _ = context.close();
         }
     }

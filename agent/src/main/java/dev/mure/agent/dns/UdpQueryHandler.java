@@ -34,6 +34,6 @@ final class UdpQueryHandler extends SimpleChannelInboundHandler<DatagramPacket> 
     /** Leaves the socket open, because all clients share it. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        log.warn("A question for a name has no answer", cause);
+        log.warn("DNS query failed", cause);
     }
 }

@@ -95,7 +95,8 @@ public final class DockerSocket {
                 SocketHolder.start(path, socket);
                 hasHolder = true;
             } catch (IOException e) {
-                log.warn("Cannot start the keeper of {}; containers lose the socket when this agent exits: {}", path,
+                log.warn("Cannot start the holder process for {}; containers lose the socket when this agent exits:"
+                + " {}", path,
                         e.getMessage());
             }
         }

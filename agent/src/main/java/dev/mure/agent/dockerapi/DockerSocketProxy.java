@@ -101,7 +101,7 @@ public final class DockerSocketProxy implements AutoCloseable {
             socketAttributes.setGroup(engineAttributes.group());
             socketAttributes.setPermissions(engineAttributes.permissions());
         } catch (IOException e) {
-            log.warn("Only root may use {} until the agent is started again: {} is not there", socket.path(),
+            log.warn("Only root may use {} until the agent is restarted: {} is missing", socket.path(),
                     engineSocket);
         }
     }

@@ -21,7 +21,7 @@ final class ExternalCommand {
         try (InputStream output = process.getInputStream()) {
             String message = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip().replace('\n', ' ');
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                return command[0] + " does not end";
+                return command[0] + " timed out";
             }
             return process.exitValue() == 0 ? "" : message.isEmpty() ? command[0] + " failed" : message;
         } catch (InterruptedException e) {

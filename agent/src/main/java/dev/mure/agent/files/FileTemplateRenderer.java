@@ -43,9 +43,9 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
         try {
             return ByteString.copyFromUtf8(TaskTemplate.parse(template.toStringUtf8()).render(task(), this));
         } catch (RenderException e) {
-            throw new UnusableFileException(description + " is a template that can't be filled in: " + e.getMessage());
+            throw new UnusableFileException(description + " is a template that can't be rendered: " + e.getMessage());
         } catch (TemplateException e) {
-            throw new UnusableFileException(description + " is no template that this agent can read, from line "
+            throw new UnusableFileException(description + " is not a template that this agent can parse, from line "
                     + e.line() + " on: upgrade it");
         }
     }
@@ -99,7 +99,7 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
 
     private static String toUtf8(ByteString content) {
         if (!content.isValidUtf8()) {
-            throw new RenderException("another secret or config that it takes in is no text");
+            throw new RenderException("another secret or config that it includes is not text");
         }
         return content.toStringUtf8();
     }

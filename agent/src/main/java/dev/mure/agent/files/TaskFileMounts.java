@@ -150,7 +150,7 @@ public final class TaskFileMounts implements AutoCloseable {
         } catch (FileAlreadyExistsException e) {
             // Any user may create directories in the parent.
             if (!isRootPrivate()) {
-                throw new IOException(root + " belongs to somebody else: remove it", e);
+                throw new IOException(root + " belongs to another user: remove it", e);
             }
         }
     }
@@ -250,7 +250,7 @@ public final class TaskFileMounts implements AutoCloseable {
                 String fallbackError =
                         ExternalCommand.run("mount", "-t", "tmpfs", "-o", options, "mure-files", directory.toString());
                 if (!fallbackError.isEmpty()) {
-                    throw new IOException("can't mount a filesystem in memory at " + directory + ": " + fallbackError);
+                    throw new IOException("can't mount an in-memory filesystem at " + directory + ": " + fallbackError);
                 }
             }
         }

@@ -96,7 +96,7 @@ public final class ImageCleanup implements AutoCloseable {
             }
             try {
                 if (images.remove(image)) {
-                    log.info("Removed image {}: nobody needs it, and the disk is {} % full", image, thresholdPercent);
+                    log.info("Removed unused image {}: the disk is {} % full", image, thresholdPercent);
                 }
             } catch (ContainerRuntimeException e) {
                 log.warn("Can't remove image {}: {}", image, e.reason());
@@ -108,7 +108,7 @@ public final class ImageCleanup implements AutoCloseable {
         try {
             return disk.percentFull() >= thresholdPercent;
         } catch (IOException e) {
-            log.debug("Can't tell how full the disk is", e);
+            log.debug("Cannot determine disk usage", e);
             return false;
         }
     }

@@ -122,7 +122,7 @@ record DataPath(String address, String fallbackDnsAddress, List<Peer> peers, Lis
         List<MeshNetwork> accepted = new ArrayList<>();
         for (MeshNetwork network : table.mesh().getNetworksList()) {
             Optional<String> conflict = layoutOf(network).map(subnetLayout -> findConflict(network, subnetLayout, host))
-                    .orElse(Optional.of("its range " + network.getNetwork().getSubnet() + " is none"));
+                    .orElse(Optional.of("its range " + network.getNetwork().getSubnet() + " is invalid"));
             conflict.ifPresentOrElse(reason -> rejected.put(network.getId(), reason), () -> accepted.add(network));
         }
         Mesh.Builder filteredMesh = table.mesh().toBuilder().clearNetworks().addAllNetworks(accepted);

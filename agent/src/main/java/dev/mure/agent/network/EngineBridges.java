@@ -134,10 +134,10 @@ final class EngineBridges {
     private boolean tryRemove(NetworkInfo network) throws InterruptedException {
         try {
             engine.remove(network);
-            log.info("Network {} is made anew: its engine closes it to other nodes as it is", network.name());
+            log.info("Recreating network {}: with its current options, the engine blocks traffic from other nodes", network.name());
             return true;
         } catch (ContainerRuntimeException e) {
-            log.debug("Network {} stays as it is for now", network.name(), e);
+            log.debug("Cannot recreate network {} yet", network.name(), e);
             return false;
         }
     }

@@ -66,7 +66,7 @@ final class FirewalldZone {
         } catch (IOException e) {
             if (!warned) {
                 warned = true;
-                log.warn("firewalld may drop what comes from other nodes: {}", e.getMessage());
+                log.warn("firewalld may drop traffic from other nodes: {}", e.getMessage());
             }
         }
     }

@@ -78,7 +78,7 @@ public final class HostCommandRunner implements CommandRunner {
             CompletableFuture<String> errors = readAsync(process.getErrorStream());
             Thread.ofVirtual().name("input-of-" + name).start(() -> write(process, input));
             if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException(name + ": no end within " + TIMEOUT.toSeconds() + " s");
+                throw new IOException(name + ": timed out after " + TIMEOUT.toSeconds() + " s");
             }
             if (process.exitValue() != 0) {
                 throw new IOException(
@@ -109,7 +109,7 @@ public final class HostCommandRunner implements CommandRunner {
             try (stream) {
                 byte[] bytes = stream.readNBytes(MAX_OUTPUT_BYTES);
                 if (bytes.length == MAX_OUTPUT_BYTES) {
-                    throw new IOException("it prints too much");
+                    throw new IOException("output too large");
                 }
                 text.complete(new String(bytes, StandardCharsets.UTF_8));
             } catch (IOException e) {

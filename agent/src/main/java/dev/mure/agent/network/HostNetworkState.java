@@ -57,7 +57,7 @@ record HostNetworkState(List<Link> links, List<HostRoute> routes) {
             array(routes).forEach(route -> parseRoute(route.getAsJsonObject()).ifPresent(parsedRoutes::add));
             return new HostNetworkState(List.copyOf(parsed), List.copyOf(parsedRoutes));
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
-            throw new IOException("what `ip` prints is not understood: " + e.getMessage(), e);
+            throw new IOException("can't parse the output of `ip`: " + e.getMessage(), e);
         }
     }
 

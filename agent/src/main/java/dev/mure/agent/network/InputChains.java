@@ -48,7 +48,7 @@ final class InputChains {
                 addAcceptRules(chain);
             } catch (IOException e) {
                 if (failedChains.add(chain)) {
-                    log.warn("Containers may not reach this node's name server: {}", e.getMessage());
+                    log.warn("Containers might not reach this node's DNS server: {}", e.getMessage());
                 }
             }
         }
@@ -59,7 +59,7 @@ final class InputChains {
         if (DROPS_BY_DEFAULT.matcher(rules).find() && !rules.contains(COMMENT)) {
             run("insert rule " + chain + " meta mark & " + MarkRule.MARK + " == " + MarkRule.MARK + " accept "
                     + COMMENT);
-            log.info("Containers may ask this node for names by a rule in the chain {} of nftables", chain);
+            log.info("Added a rule to nftables chain {} to allow DNS queries from containers", chain);
         }
     }
 

@@ -44,7 +44,7 @@ final class MeshKey {
             }
             return new MeshKey(privateKey, publicKey(bytes));
         } catch (IllegalArgumentException | GeneralSecurityException e) {
-            throw new IOException(file + " holds no key of WireGuard: remove it, and the node gets another one", e);
+            throw new IOException(file + " holds no WireGuard key: remove it, and the node generates a new one", e);
         }
     }
 

@@ -69,7 +69,7 @@ final class NetworkCapabilityProbe {
                 String _ = commands.run(OverlayFirewall.example().render(), List.of("nft", "--check", "-f", "-"));
                 rulesAccepted = true;
             } catch (IOException e) {
-                return Optional.of("the kernel or nftables is too old for the rules of networks: " + e.getMessage());
+                return Optional.of("the kernel or nftables is too old for the network rules: " + e.getMessage());
             }
         }
         return Optional.empty();

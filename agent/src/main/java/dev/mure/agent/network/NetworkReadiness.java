@@ -58,7 +58,7 @@ final class NetworkReadiness implements AutoCloseable {
                     .setPublicKey(ByteString.copyFrom(MeshKey.open(settings.keyFile()).publicKey()))
                     .build();
         } catch (IOException e) {
-            log.debug("No part in networks", e);
+            log.debug("Overlay networking is unavailable", e);
             return unavailable(String.valueOf(e.getMessage()));
         }
     }
@@ -91,7 +91,7 @@ final class NetworkReadiness implements AutoCloseable {
     }
 
     private String lockHeldMessage() {
-        return "another agent of this machine has the interface " + settings.device();
+        return "another agent on this machine owns the interface " + settings.device();
     }
 
     /** Releases the mesh lock and deletes its file. */

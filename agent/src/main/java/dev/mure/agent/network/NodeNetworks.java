@@ -143,7 +143,7 @@ public final class NodeNetworks implements AutoCloseable {
         KernelConfigurator.Applied result = fastResult.isPresent() ? fastResult.get() : kernel.reconcile(desired);
         applied = Optional.of(result);
         if (!result.conflictingRoutes().equals(previous)) {
-            log.warn("Routes of others that take what is meant for other nodes: {}",
+            log.warn("Conflicting routes that capture traffic for other nodes: {}",
                     result.conflictingRoutes().isEmpty()
                             ? "none any more"
                             : result.conflictingRoutes().stream()
@@ -184,16 +184,16 @@ public final class NodeNetworks implements AutoCloseable {
      */
     public String join(String networkId, Duration timeout) throws ContainerRuntimeException, InterruptedException {
         EngineBridges engineBridges =
-                bridges.orElseThrow(() -> failure(networkId, "tasks of this node are no containers"));
+                bridges.orElseThrow(() -> failure(networkId, "this node's tasks are not containers"));
         Deadline deadline = Deadline.after(timeout);
         while (true) {
             CompletableFuture<Void> changeSignal = tableUpdated;
             if (table.stream().flatMap(current -> current.mesh().getNetworksList().stream())
                     .noneMatch(network -> network.getId().equals(networkId))) {
-                await(changeSignal, deadline, networkId, () -> "the managers have not told this node of it");
+                await(changeSignal, deadline, networkId, () -> "the managers have not sent it to this node yet");
                 continue;
             }
-            Loops running = loops.orElseThrow(() -> failure(networkId, "the agent ends"));
+            Loops running = loops.orElseThrow(() -> failure(networkId, "the agent is shutting down"));
             // The bridge may have been removed since the last reconciliation, or may be waiting to be recreated once it
             // is empty.
             engineBridges.request(networkId);
@@ -226,7 +226,7 @@ public final class NodeNetworks implements AutoCloseable {
         try {
             future.get(deadline.remaining().toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            throw failure(networkId, error.get().isEmpty() ? "it takes too long" : error.get());
+            throw failure(networkId, error.get().isEmpty() ? "timed out" : error.get());
         } catch (ExecutionException e) {
             throw new IllegalStateException(e);
         }
@@ -272,8 +272,8 @@ public final class NodeNetworks implements AutoCloseable {
                 bridges.get().removeAll();
             }
         } catch (IOException e) {
-            log.warn("Something of the cluster's networks is left on this machine: {}", e.getMessage());
-            log.debug("Not all is removed", e);
+            log.warn("Network cleanup incomplete on this host: {}", e.getMessage());
+            log.debug("Network cleanup failed", e);
         }
     }
 
@@ -296,7 +296,7 @@ public final class NodeNetworks implements AutoCloseable {
         try (readiness) {
             kernel.failOverDns();
         } catch (IOException e) {
-            log.debug("Not all is closed", e);
+            log.debug("Network shutdown failed", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -152,7 +152,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
             run(desired.withoutForwards().render()); // If this fails too, forwarding was not the cause.
             canForward = false;
             log.warn("Clients of published ports will wait while no agent runs here: {}", e.getMessage());
-            log.debug("The kernel can't bring them to tasks", e);
+            log.debug("Kernel forwarding to tasks is unavailable", e);
         }
     }
 
@@ -249,7 +249,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
             run(script);
             return true;
         } catch (IOException e) {
-            log.debug("Somebody has removed the rules for published ports", e);
+            log.debug("The rules for published ports were removed externally", e);
             return false;
         }
     }
@@ -270,7 +270,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
                 lock.remove();
             }
         } catch (IOException e) {
-            log.warn("Rules for published ports are left on this machine: {}", e.getMessage(), e);
+            log.warn("Cannot remove the rules for published ports: {}", e.getMessage(), e);
         }
     }
 
@@ -281,7 +281,7 @@ public final class PortRules implements TransparentReturnPath, AutoCloseable {
         try {
             lock.close();
         } catch (IOException e) {
-            log.debug("Not closed", e);
+            log.debug("Cannot release the lock", e);
         }
     }
 }

@@ -102,7 +102,7 @@ final class ReconcileLoop implements AutoCloseable {
             log.debug("Failed", e);
             return String.valueOf(e.getMessage());
         } catch (RuntimeException e) {
-            log.error("A mistake of this program", e);
+            log.error("Internal error in network reconciliation", e);
             return e.toString();
         }
     }
@@ -110,9 +110,9 @@ final class ReconcileLoop implements AutoCloseable {
     private void recordResult(String error) {
         if (!error.equals(lastError)) {
             if (error.isEmpty()) {
-                log.info("Networks of this node are as they should be again");
+                log.info("Network reconciliation recovered");
             } else {
-                log.warn("Networks of this node are not as they should be: {}", error);
+                log.warn("Network reconciliation failed: {}", error);
             }
             lastError = error;
         }

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  */
 public final class DeclaredResources {
 
-    public static final String EXPECTED = "KIND=COUNT, or KIND=NAME for one that has a name";
+    public static final String EXPECTED = "KIND=COUNT, or KIND=NAME for a named resource";
 
     private static final Pattern DECLARATION = Pattern.compile("([A-Za-z0-9][A-Za-z0-9_.-]{0,62})=(\\S{1,200})");
     private static final Pattern COUNT = Pattern.compile("\\d{1,9}");

@@ -27,7 +27,7 @@ public final class TimedCall {
         } catch (TimeoutException e) {
             thread.interrupt();
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
-                    operation + ": no answer within " + timeout.toSeconds() + " s",
+                    operation + ": no response within " + timeout.toSeconds() + " s",
                     e);
         } catch (InterruptedException e) {
             thread.interrupt();

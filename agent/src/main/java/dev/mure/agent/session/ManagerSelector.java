@@ -35,7 +35,7 @@ final class ManagerSelector {
         known.addAll(learned);
         known.addAll(configured);
         if (known.isEmpty()) {
-            throw new IllegalArgumentException("no manager's address");
+            throw new IllegalArgumentException("no manager address");
         }
     }
 

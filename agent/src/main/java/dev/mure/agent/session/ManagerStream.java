@@ -59,7 +59,7 @@ final class ManagerStream implements AutoCloseable {
         try {
             while (endCause.get() == null && !call.map(ClientCallStreamObserver::isReady).orElse(false)) {
                 if (remainingNanos <= 0) {
-                    throw new SessionEndedException("the manager takes no messages for " + timeout.toMillis() + " ms");
+                    throw new SessionEndedException("the manager accepted no messages for " + timeout.toMillis() + " ms");
                 }
                 remainingNanos = ready.awaitNanos(remainingNanos);
             }
@@ -133,7 +133,7 @@ final class ManagerStream implements AutoCloseable {
         @Override
         public void onNext(ManagerMessage message) {
             if (!events.offer(new Event.Message(message))) {
-                throw new IllegalStateException("the manager sent more than was asked for");
+                throw new IllegalStateException("the manager sent more messages than requested");
             }
         }
 

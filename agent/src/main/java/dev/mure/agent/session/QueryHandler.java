@@ -47,7 +47,7 @@ public final class QueryHandler {
                     yield response.setStreamOpened(StreamOpened.getDefaultInstance()).build();
                 }
                 case MEASURE_TASKS -> response.setTasksMeasured(usageCollector.measure(timeout)).build();
-                case KIND_NOT_SET -> response.setError("this agent is older than the question").build();
+                case KIND_NOT_SET -> response.setError("this agent is too old for the query").build();
             };
         } catch (ContainerRuntimeException e) {
             return response.setError(e.reason())

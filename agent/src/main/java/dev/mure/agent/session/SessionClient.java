@@ -156,7 +156,7 @@ public final class SessionClient {
             if (nodeProblem.get().isEmpty()) {
                 throw e;
             }
-            log.debug("The containers of this node are not known yet", e);
+            log.debug("Cannot list this node's containers yet", e);
         }
     }
 
@@ -225,9 +225,9 @@ public final class SessionClient {
             try {
                 cluster.flush();
             } catch (ClosedByInterruptException e) {
-                throw new InterruptedException("the agent ends");
+                throw new InterruptedException("the agent is shutting down");
             } catch (IOException e) {
-                throw new UncheckedIOException("can't remember the cluster", e);
+                throw new UncheckedIOException("can't store the cluster id", e);
             }
             log.info("Joined cluster {}", clusterId);
         } else if (!stored.equals(clusterId)) {
@@ -278,7 +278,7 @@ public final class SessionClient {
             case STANDING -> onStanding.accept(message.getStanding());
             case WELCOME -> throw new SessionEndedException("a second welcome");
             case SPARE_IMAGES -> images.onUnusedImages(message.getSpareImages().getImagesList());
-            case QUESTION, ROUTES, KIND_NOT_SET -> log.debug("A message of a later version");
+            case QUESTION, ROUTES, KIND_NOT_SET -> log.debug("Ignoring a message type from a newer version");
         }
     }
 
@@ -288,7 +288,7 @@ public final class SessionClient {
         long index = assignments.getAppliedIndex();
         if (epoch < stored.epoch() || (epoch == stored.epoch() && index < stored.index())) {
             throw new SessionEndedException(
-                    "assignments of index " + epoch + "/" + index + " are older than those we have, "
+                    "assignments of index " + epoch + "/" + index + " are older than the stored ones, "
                             + stored.epoch() + "/" + stored.index());
         }
         tasks.apply(assignments);
@@ -299,7 +299,7 @@ public final class SessionClient {
         try {
             respond(AgentMessage.newBuilder().setAnswer(answers.handle(query)).build(), stream);
         } catch (InterruptedException e) {
-            log.debug("Nobody waits for the answer any more");
+            log.debug("Dropping a response: the session has ended");
         }
     }
 
@@ -307,7 +307,7 @@ public final class SessionClient {
         try {
             stream.send(response, settings.ackTimeout());
         } catch (SessionEndedException | InterruptedException e) {
-            log.debug("Nobody waits for the answer any more");
+            log.debug("Dropping a response: the session has ended");
         }
     }
 
@@ -344,7 +344,8 @@ public final class SessionClient {
                 }
                 if (!description.get().equals(sentDescription) || (!tasks.isAdopted() && nodeProblem.get().isEmpty())) {
                     throw new SessionEndedException(
-                            "the container engine or the node's address has changed: a new session says so");
+                            "the container engine or the node's address has changed: starting a new session to"
+                + " report it");
                 }
                 if (outbox.unacknowledgedFor().compareTo(settings.ackTimeout()) > 0) {
                     throw new SessionEndedException(
@@ -397,7 +398,7 @@ public final class SessionClient {
      */
     private void logFailure(String reason) {
         if (loggedFailures.size() < MAX_LOGGED_FAILURES && loggedFailures.add(reason)) {
-            log.warn("No session, trying on: {}", reason);
+            log.warn("No session with a manager; retrying: {}", reason);
         } else {
             log.debug("No session: {}", reason);
         }

@@ -68,7 +68,7 @@ final class UsageCollector {
     TasksMeasured measure(Duration timeout) throws InterruptedException {
         Deadline deadline = Deadline.after(timeout, nanoTime);
         if (!lock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-            return TasksMeasured.newBuilder().setTrouble("its agent still measures for somebody else").build();
+            return TasksMeasured.newBuilder().setTrouble("its agent is still measuring for another request").build();
         }
         try {
             if (cacheExpiry.isExpired()) {
@@ -91,7 +91,7 @@ final class UsageCollector {
                 sleeper.sleep(MIN_SAMPLE_INTERVAL);
                 var _ = read(firstSeen, deadline, measured);
             } else if (measured.getTrouble().isEmpty()) {
-                measured.setTrouble("there was no time to measure twice: ask again");
+                measured.setTrouble("there was no time for a second sample: try again");
             }
         }
         return measured.build();

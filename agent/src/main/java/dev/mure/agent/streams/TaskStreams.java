@@ -80,7 +80,7 @@ public final class TaskStreams implements AutoCloseable {
                         "task " + request.getTaskId() + " has no container"));
         if (!permits.tryAcquire()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "this node has " + MAX_STREAMS + " open streams: end some");
+                    "this node has " + MAX_STREAMS + " open streams: close some");
         }
         boolean started = false;
         try {
@@ -114,7 +114,7 @@ public final class TaskStreams implements AutoCloseable {
             case PORT -> connect(container, request.getPort());
             case KIND_NOT_SET ->
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                            "this agent is older than the request");
+                            "this agent is too old for the request");
         };
     }
 
@@ -136,12 +136,12 @@ public final class TaskStreams implements AutoCloseable {
             call.halfClose();
             // Wait until the manager has received everything and closes the call.
             while (call.read() != null) {
-                log.debug("The manager said more than was asked for");
+                log.debug("Ignoring an unexpected message from the manager");
             }
         } catch (StatusException e) {
-            log.debug("Nobody needs the stream of task {} any more", request.getTaskId(), e);
+            log.debug("Stream of task {} cancelled", request.getTaskId(), e);
         } catch (InterruptedException e) {
-            call.cancel("the agent ends", e);
+            call.cancel("the agent is shutting down", e);
         }
     }
 
@@ -150,7 +150,7 @@ public final class TaskStreams implements AutoCloseable {
             try {
                 send(call, TaskOutput.newBuilder().setLog(lines).build());
             } catch (StatusException e) {
-                throw new IOException("the manager takes no more", e);
+                throw new IOException("the manager closed the stream", e);
             }
         });
     }
@@ -163,7 +163,7 @@ public final class TaskStreams implements AutoCloseable {
     private static void send(BlockingClientCall<AgentStreamMessage, TaskInput> call, TaskOutput output)
             throws StatusException, InterruptedException {
         if (!call.write(AgentStreamMessage.newBuilder().setOutput(output).build())) {
-            throw Status.CANCELLED.withDescription("the manager takes no more").asException();
+            throw Status.CANCELLED.withDescription("the manager closed the stream").asException();
         }
     }
 
@@ -225,7 +225,7 @@ public final class TaskStreams implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            log.debug("The task takes nothing more", e);
+            log.debug("The task no longer accepts input", e);
         }
     }
 
@@ -240,7 +240,7 @@ public final class TaskStreams implements AutoCloseable {
         } catch (IOException e) {
             call.cancel("the connection to the task broke", e);
         } catch (StatusException | InterruptedException e) {
-            log.debug("Nobody needs the connection any more", e);
+            log.debug("Connection to the task cancelled", e);
         }
     }
 
@@ -250,7 +250,7 @@ public final class TaskStreams implements AutoCloseable {
         try {
             command.write(input);
         } catch (IOException e) {
-            log.debug("The command takes no more input", e);
+            log.debug("The command no longer accepts input", e);
         }
     }
 
@@ -267,7 +267,7 @@ public final class TaskStreams implements AutoCloseable {
                 sendError(call, e);
             }
         } catch (StatusException | InterruptedException e) {
-            log.debug("Nobody needs the output any more", e);
+            log.debug("Output stream cancelled", e);
         }
     }
 

@@ -179,7 +179,7 @@ final class ContainerWatcher implements AutoCloseable {
                 if (fallbackResult.isPresent()) {
                     return fallbackResult;
                 }
-                log.debug("Task {}: waiting for its {} failed, trying again", container.taskId(), event, e);
+                log.debug("Task {}: waiting for its {} failed; retrying", container.taskId(), event, e);
                 backoff = backoff.next();
                 backoff.sleep();
             }

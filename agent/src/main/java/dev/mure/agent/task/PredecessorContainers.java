@@ -104,11 +104,11 @@ public final class PredecessorContainers implements AutoCloseable {
             for (NeighbourContainer container : toRemove) {
                 remove(container);
             }
-            log.info("Removed {} containers that this machine had as {}", toRemove.size(),
+            log.info("Removed {} containers left by this host's previous node ids: {}", toRemove.size(),
                     toRemove.stream().map(NeighbourContainer::nodeId).distinct().collect(Collectors.joining(", ")));
             finish();
         } catch (InterruptedException e) {
-            log.debug("Closed before all was removed that this machine had before");
+            log.debug("Closed before all containers of previous node ids were removed");
         }
     }
 
@@ -120,7 +120,7 @@ public final class PredecessorContainers implements AutoCloseable {
                 return;
             } catch (ContainerRuntimeException e) {
                 if (backoff.hasNoFailures()) {
-                    log.warn("Tasks wait: container {} of node {}, which is no more, can't be removed: {}",
+                    log.warn("Tasks blocked: cannot remove container {} of former node {}: {}",
                             container.container().id(), container.nodeId(), TaskStatusReporter.truncate(e.reason()));
                 }
                 backoff = backoff.next();

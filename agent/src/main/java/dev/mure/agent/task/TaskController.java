@@ -304,7 +304,7 @@ final class TaskController {
         try {
             desiredStateChanged = false;
             if (TaskStateMachine.next(snapshot()).action() != action) {
-                throw new InterruptedException("pointless by now");
+                throw new InterruptedException("the action is obsolete");
             }
             currentAction = action;
             if (action == Action.PREPARE || action == Action.START) {
@@ -546,7 +546,7 @@ final class TaskController {
         public void onRestart() {
             lock.lock();
             try {
-                log.warn("Task {} has ended, and somebody started its container again: stopping it", taskId);
+                log.warn("Task {} has terminated, but its container was restarted externally; stopping it", taskId);
                 container = new ContainerState.Unknown();
                 watcher = Optional.empty();
             } finally {

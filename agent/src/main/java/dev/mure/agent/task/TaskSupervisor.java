@@ -72,7 +72,7 @@ final class TaskSupervisor implements Runnable {
         } catch (InterruptedException e) {
             log.debug("Task {}: supervision closed", task.taskId());
         } catch (RuntimeException | Error e) {
-            log.error("Task {}: supervision ended by a bug", task.taskId(), e);
+            log.error("Task {}: supervision failed with an internal error", task.taskId(), e);
             throw e;
         }
     }
@@ -118,7 +118,7 @@ final class TaskSupervisor implements Runnable {
             onFailure(action, e);
         } catch (InterruptedException e) {
             // Either an assignment made the action obsolete, or the agent is stopping; the next iteration handles both.
-            log.debug("Task {}: {} broken off", task.taskId(), action);
+            log.debug("Task {}: {} interrupted", task.taskId(), action);
         } finally {
             task.endAction();
         }

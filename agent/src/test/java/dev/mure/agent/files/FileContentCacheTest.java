@@ -91,7 +91,7 @@ class FileContentCacheTest {
         container.clearSecrets();
         assertThatThrownBy(() -> contents.filesFor(order(container), "web.1.t1"))
                 .hasMessage(
-                        "config site is a template that can't be filled in: its service has no secret with the target"
-                                + " key");
+                        "config site is a template that can't be rendered: its service has no secret with the"
+                + " target key");
     }
 }

@@ -154,7 +154,7 @@ class DataPathTest {
         DataPath path = DataPath.of(new NetworkTable(mesh, List.of(route(SHOP, "10.64.0.5", "10.64.0.200"))), "node1",
                 "mure-wg", HostNetworkState.parse("[]", lan));
         assertThat(path.rejected()).containsEntry(SHOP, "10.64.0.0/18 overlaps 10.64.3.0/24 (eth1)")
-                .containsEntry(BACK, "its range none is none");
+                .containsEntry(BACK, "its range none is invalid");
         assertThat(path.bridges()).isEmpty();
         assertThat(path.firewall()).doesNotContain("10.64.");
 

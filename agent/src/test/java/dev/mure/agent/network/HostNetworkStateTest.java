@@ -74,6 +74,6 @@ class HostNetworkStateTest {
     @Test
     void whatIsNoAnswerOfIpIsSaidSo() {
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> HostNetworkState.parse("Usage: ip", "[]"))
-                .withMessageStartingWith("what `ip` prints is not understood");
+                .withMessageStartingWith("can't parse the output of `ip`");
     }
 }

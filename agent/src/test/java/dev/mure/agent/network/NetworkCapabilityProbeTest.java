@@ -46,7 +46,7 @@ class NetworkCapabilityProbeTest {
         NetworkCapabilityProbe abilities = new NetworkCapabilityProbe(root, machine);
         machine.refusal = "nft: /dev/stdin:11:43-50: Error: concatenated types not supported in interval sets";
         assertThat(abilities.findProblem())
-                .contains("the kernel or nftables is too old for the rules of networks: " + machine.refusal);
+                .contains("the kernel or nftables is too old for the network rules: " + machine.refusal);
         machine.refusal = "";
         assertThat(abilities.findProblem()).isEmpty();
         machine.refusal = "not asked any more";

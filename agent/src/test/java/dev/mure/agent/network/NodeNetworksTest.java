@@ -335,7 +335,7 @@ class NodeNetworksTest {
     void oneAgentOfAMachineHasItsNetworks() throws Exception {
         try (NodeNetworks second = lan.host(1).open()) {
             assertThat(second.membership().getTrouble())
-                    .isEqualTo("another agent of this machine has the interface " + lan.host(1).device());
+                    .isEqualTo("another agent on this machine owns the interface " + lan.host(1).device());
             assertThat(second.isInMesh()).as("before it knows of one").isFalse();
             assertThat(second.apply(new NetworkTable(mesh, List.of()))).isNotDone();
             assertThat(second.isInMesh()).as("what is there needs not be its own").isTrue();

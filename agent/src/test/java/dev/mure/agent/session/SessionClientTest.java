@@ -120,7 +120,7 @@ class SessionClientTest {
                 .setFailure(FailureKind.FAILURE_KIND_IMAGE)
                 .build());
         assertThat(session.ask(AgentQuestion.newBuilder().setId(9).build()).getError())
-                .isEqualTo("this agent is older than the question");
+                .isEqualTo("this agent is too old for the query");
     }
 
     private static AgentQuestion lookUp(long id, String image) {

@@ -101,7 +101,7 @@ class UsageCollectorTest {
     @Test
     void aSlowEngineIsMeasuredByTheSecondQuestion() throws InterruptedException {
         readingTakes = Duration.ofMillis(2_600);
-        assertThat(meter.measure(LIMIT).getTrouble()).isEqualTo("there was no time to measure twice: ask again");
+        assertThat(meter.measure(LIMIT).getTrouble()).isEqualTo("there was no time for a second sample: try again");
         busyFor(Duration.ofSeconds(5));
 
         assertThat(meter.measure(LIMIT).getTasks(0).getNanoCpus()).isEqualTo(500_000_000);

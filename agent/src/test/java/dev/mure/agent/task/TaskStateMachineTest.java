@@ -34,13 +34,13 @@ class TaskStateMachineTest {
     @ParameterizedTest(name = "{0} seen {1}, container {2}, may start {3}: {4} {5}")
     @CsvSource(nullValues = "-", textBlock = """
             # desired | observed | container | may start | report           | action
-            # A task is prepared, and waits when that is all that is wanted.
+            # A task is prepared, then waits if its desired state is READY.
             READY,      ASSIGNED,  absent,     true,       PREPARING,         PREPARE
             READY,      PREPARING, absent,     true,       -,                 PREPARE
             READY,      PREPARING, created,    true,       READY,             WAIT
             READY,      READY,     created,    true,       -,                 WAIT
             READY,      READY,     absent,     true,       -,                 PREPARE
-            # It is started when that is wanted and nobody has to end first.
+            # A task starts once its desired state is RUNNING and no other task has to exit first.
             RUNNING,    ASSIGNED,  absent,     true,       PREPARING,         PREPARE
             RUNNING,    ASSIGNED,  absent,     false,      PREPARING,         PREPARE
             RUNNING,    PREPARING, created,    true,       STARTING,          START
@@ -50,30 +50,30 @@ class TaskStateMachineTest {
             RUNNING,    STARTING,  created,    true,       -,                 START
             RUNNING,    STARTING,  running,    true,       RUNNING,           WAIT
             RUNNING,    RUNNING,   running,    true,       -,                 WAIT
-            # What an earlier agent started is adopted and not started again.
+            # A container started by a previous agent is adopted, not restarted.
             RUNNING,    ASSIGNED,  running,    true,       RUNNING,           WAIT
             RUNNING,    ASSIGNED,  created,    true,       STARTING,          START
             RUNNING,    READY,     exit 0,     true,       COMPLETE,          WAIT
             RUNNING,    STARTING,  exit 3,     true,       FAILED,            WAIT
             READY,      READY,     exit 3,     true,       FAILED,            WAIT
-            # Ends.
+            # The container terminates.
             RUNNING,    RUNNING,   exit 0,     true,       COMPLETE,          WAIT
             RUNNING,    RUNNING,   exit 3,     true,       FAILED,            WAIT
             RUNNING,    RUNNING,   lost,       true,       FAILED,            WAIT
             RUNNING,    RUNNING,   absent,     true,       FAILED,            WAIT
             RUNNING,    STARTING,  absent,     true,       FAILED,            WAIT
             RUNNING,    RUNNING,   created,    true,       FAILED,            WAIT
-            # What was taken away before it could be started is made anew: it has not failed.
+            # A container removed before it could start is recreated; the task has not failed.
             RUNNING,    STARTING,  never ran,  true,       -,                 PREPARE
             READY,      STARTING,  never ran,  true,       -,                 PREPARE
             SHUTDOWN,   STARTING,  never ran,  true,       SHUTDOWN,          WAIT
-            # With a health check it is RUNNING when it is healthy, and stays so until it is unhealthy.
+            # A task with a health check is RUNNING once healthy, and stays RUNNING until unhealthy.
             RUNNING,    READY,     running/starting,  true, STARTING,         WAIT
             RUNNING,    STARTING,  running/starting,  true, -,                WAIT
             RUNNING,    STARTING,  running/healthy,   true, RUNNING,          WAIT
             RUNNING,    RUNNING,   running/healthy,   true, -,                WAIT
             RUNNING,    RUNNING,   running/starting,  true, -,                WAIT
-            # An unhealthy one is stopped, and has failed when it has ended, however it did.
+            # An unhealthy task is stopped, and is FAILED once it exits, whatever the exit code.
             RUNNING,    STARTING,  running/unhealthy, true, -,                STOP
             RUNNING,    RUNNING,   running/unhealthy, true, -,                STOP
             RUNNING,    RUNNING,   exit 0/unhealthy,  true, FAILED,           WAIT
@@ -83,18 +83,18 @@ class TaskStateMachineTest {
             RUNNING,    RUNNING,   exit 0/healthy,    true, COMPLETE,         WAIT
             RUNNING,    STARTING,  exit 3/starting,   true, FAILED,           WAIT
             NEW,        NEW,       running/unhealthy, true, -,                WAIT
-            # What has ended is left as it is.
+            # A task in a terminal state is left unchanged.
             RUNNING,    COMPLETE,  exit 0,     true,       -,                 WAIT
             RUNNING,    FAILED,    created,    true,       -,                 WAIT
             RUNNING,    REJECTED,  absent,     true,       -,                 WAIT
             RUNNING,    SHUTDOWN,  absent,     true,       -,                 WAIT
             RUNNING,    ORPHANED,  running,    true,       -,                 WAIT
-            # Its container is not to run again, whoever started it.
+            # A terminated task's container is stopped if anything restarts it.
             RUNNING,    COMPLETE,  running,    true,       -,                 STOP
             RUNNING,    FAILED,    running,    true,       -,                 STOP
             RUNNING,    FAILED,    running/unhealthy, true, -,                STOP
             RUNNING,    FAILED,    unknown,    true,       -,                 LOOK
-            # It is stopped, and its container kept.
+            # Desired state SHUTDOWN: the task is stopped and its container retained.
             SHUTDOWN,   RUNNING,   running,    true,       -,                 STOP
             SHUTDOWN,   STARTING,  running,    true,       -,                 STOP
             SHUTDOWN,   FAILED,    running,    true,       -,                 STOP
@@ -106,7 +106,7 @@ class TaskStateMachineTest {
             SHUTDOWN,   READY,     created,    true,       SHUTDOWN,          WAIT
             SHUTDOWN,   SHUTDOWN,  exit 0,     true,       -,                 WAIT
             SHUTDOWN,   FAILED,    exit 3,     true,       -,                 WAIT
-            # It is removed with its container.
+            # Desired state REMOVE: the task is removed with its container.
             REMOVE,     RUNNING,   running,    true,       -,                 STOP
             REMOVE,     RUNNING,   exit 0,     true,       SHUTDOWN,          REMOVE
             REMOVE,     SHUTDOWN,  exit 0,     true,       -,                 REMOVE
@@ -115,11 +115,11 @@ class TaskStateMachineTest {
             REMOVE,     FAILED,    lost,       true,       -,                 REMOVE
             REMOVE,     ASSIGNED,  absent,     true,       SHUTDOWN,          WAIT
             REMOVE,     SHUTDOWN,  absent,     true,       -,                 WAIT
-            # After an unknown outcome it looks first.
+            # After an unknown outcome, the container is inspected first.
             RUNNING,    PREPARING, unknown,    true,       -,                 LOOK
             SHUTDOWN,   PREPARING, unknown,    true,       -,                 LOOK
             REMOVE,     SHUTDOWN,  unknown,    true,       -,                 LOOK
-            # Without an order nothing happens.
+            # Without an assignment, nothing happens.
             NEW,        NEW,       unknown,    true,       -,                 WAIT
             NEW,        NEW,       running,    true,       -,                 WAIT
             NEW,        NEW,       exit 3,     true,       -,                 WAIT

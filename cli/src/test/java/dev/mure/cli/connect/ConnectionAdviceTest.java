@@ -27,6 +27,6 @@ class ConnectionAdviceTest {
         assertThat(advice(directory)).isEqualTo(
                 "this machine belongs to a cluster already: name one of its managers with --host");
         Files.createFile(directory.resolve("raft-identity"));
-        assertThat(advice(directory)).isEqualTo("its manager does not run: mure manager --data-dir " + directory);
+        assertThat(advice(directory)).isEqualTo("its manager is not running: mure manager --data-dir " + directory);
     }
 }

@@ -59,7 +59,7 @@ final class BackupFormat {
             int version = in.readInt();
             if (version != VERSION) {
                 throw new UnreadableBackupException("is a backup of version " + Integer.toUnsignedString(version)
-                        + ", this build reads version " + VERSION + ": use the build that wrote it");
+                        + ", this release reads version " + VERSION + ": use the release that wrote it");
             }
             int length = in.readInt();
             if (length < 0 || length > MAX_HEADER_BYTES) {
@@ -69,7 +69,7 @@ final class BackupFormat {
             in.readFully(encoded);
             return parse(encoded);
         } catch (EOFException e) {
-            throw new UnreadableBackupException("is damaged: it is cut off in its header");
+            throw new UnreadableBackupException("is damaged: its header is truncated");
         }
     }
 

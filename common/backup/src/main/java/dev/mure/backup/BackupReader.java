@@ -47,10 +47,10 @@ public final class BackupReader {
             }
             if (remaining != 0
                     || !MessageDigest.isEqual(raw.readNBytes(BackupFormat.CHECKSUM_BYTES), sha256.digest())) {
-                throw new UnreadableBackupException("is damaged or cut off: its checksum is wrong");
+                throw new UnreadableBackupException("is damaged or truncated: its checksum is wrong");
             }
             if (preamble.header().hasSeal() && !ChunkCodec.Encrypted.isSupported(preamble.header().getSeal())) {
-                throw new UnreadableBackupException("is sealed in a way that this build does not know");
+                throw new UnreadableBackupException("is encrypted in a format that this version does not support");
             }
             return new BackupReader(file, preamble);
         }
@@ -77,7 +77,7 @@ public final class BackupReader {
             return openContent(new ChunkCodec.Plaintext());
         }
         Passphrase provided = passphrase.orElseThrow(() -> new UnreadableBackupException(
-                "is sealed with a passphrase: name its file with --passphrase-file, or use --passphrase"));
+                "is encrypted with a passphrase: specify its file with --passphrase-file, or use --passphrase"));
         try {
             return decrypt(provided);
         } catch (UnreadableBackupException e) {

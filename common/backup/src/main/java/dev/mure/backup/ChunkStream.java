@@ -65,7 +65,7 @@ final class ChunkStream extends InputStream {
                 throw new UnreadableBackupException("is damaged: its last chunk is not at its end");
             }
         } catch (EOFException e) {
-            throw new UnreadableBackupException("is damaged: it is cut off in the middle of a chunk");
+            throw new UnreadableBackupException("is damaged: it is truncated in the middle of a chunk");
         }
     }
 
@@ -75,8 +75,8 @@ final class ChunkStream extends InputStream {
      */
     private UnreadableBackupException authenticationFailure() {
         return new UnreadableBackupException(decodedAny
-                ? "was changed by somebody: a chunk is not what was sealed"
-                : "can't be opened: the passphrase is wrong, or somebody changed it");
+                ? "was modified: a chunk failed authentication"
+                : "can't be opened: the passphrase is wrong, or the backup was modified");
     }
 
     @Override

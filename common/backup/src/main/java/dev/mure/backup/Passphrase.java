@@ -70,7 +70,7 @@ public final class Passphrase {
         } catch (TextFile.NotTextException e) {
             throw new IllegalArgumentException(source + ": " + e.getMessage(), e);
         } catch (NoSuchFileException e) {
-            throw new IllegalArgumentException(source + " is not there", e);
+            throw new IllegalArgumentException(source + " does not exist", e);
         } catch (IOException e) {
             throw new IllegalArgumentException(source + " can't be read: " + e.getClass().getSimpleName(), e);
         }
@@ -84,8 +84,8 @@ public final class Passphrase {
     public static Passphrase promptForNew(PassphrasePrompt prompt) {
         String first = requireInput(prompt.read("Passphrase: "));
         Passphrase passphrase = of("--passphrase", first);
-        if (!requireInput(prompt.read("The same again: ")).equals(first)) {
-            throw new IllegalArgumentException("--passphrase: the two are not the same");
+        if (!requireInput(prompt.read("Repeat passphrase: ")).equals(first)) {
+            throw new IllegalArgumentException("--passphrase: the passphrases do not match");
         }
         return passphrase;
     }
@@ -101,7 +101,7 @@ public final class Passphrase {
 
     private static String requireInput(Optional<String> input) {
         return input.orElseThrow(() -> new IllegalArgumentException(
-                "--passphrase asks on a terminal, and there is none: use --passphrase-file"));
+                "--passphrase needs a terminal, and there is none: use --passphrase-file"));
     }
 
     /**

@@ -148,7 +148,7 @@ class BackupFileTest {
         newer[11] = 2;
         Files.write(file, newer);
         assertThatThrownBy(() -> BackupReader.open(file))
-                .hasMessage("is a backup of version 2, this build reads version 1: use the build that wrote it");
+                .hasMessage("is a backup of version 2, this release reads version 1: use the release that wrote it");
         Files.writeString(file, "something else that is long enough to be a backup, as far as its size goes");
         assertThatThrownBy(() -> BackupReader.open(file)).hasMessage("is not a backup of a Mure cluster");
     }
@@ -161,7 +161,7 @@ class BackupFileTest {
         byte[] head = BackupFormat.preamble(greedy).bytes().toByteArray();
         Path file = dir.resolve("greedy");
         Files.write(file, concat(head, BackupFormat.sha256().digest(head)));
-        assertThatThrownBy(() -> BackupReader.open(file)).hasMessageContaining("does not know");
+        assertThatThrownBy(() -> BackupReader.open(file)).hasMessageContaining("does not support");
     }
 
     private static void assertForged(Path file, byte[]... parts) {

@@ -46,7 +46,7 @@ class PassphraseTest {
         assertThatThrownBy(() -> Passphrase.ofFile(file)).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--passphrase-file " + file).hasMessageContaining(message)
                 .hasMessageNotContaining("two long");
-        assertThatThrownBy(() -> Passphrase.ofFile(dir.resolve("nosuch"))).hasMessageEndingWith(" is not there");
+        assertThatThrownBy(() -> Passphrase.ofFile(dir.resolve("nosuch"))).hasMessageEndingWith(" does not exist");
     }
 
     @Test
@@ -54,10 +54,10 @@ class PassphraseTest {
         assertThat(Passphrase.promptForNew(typing("correct horse", "correct horse")).deriveKey(SEAL))
                 .isEqualTo(Passphrase.promptForExisting(typing("correct horse")).deriveKey(SEAL));
         assertThatThrownBy(() -> Passphrase.promptForNew(typing("correct horse", "correct house")))
-                .hasMessage("--passphrase: the two are not the same");
+                .hasMessage("--passphrase: the passphrases do not match");
         assertThatThrownBy(() -> Passphrase.promptForNew(typing("short", "short"))).hasMessageContaining("at least 8");
         assertThatThrownBy(() -> Passphrase.promptForNew(typing()))
-                .hasMessage("--passphrase asks on a terminal, and there is none: use --passphrase-file");
+                .hasMessage("--passphrase needs a terminal, and there is none: use --passphrase-file");
     }
 
     /** The expected key was made by another implementation of RFC 9106 (that of Python's cryptography package). */

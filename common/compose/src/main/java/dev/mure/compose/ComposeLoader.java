@@ -68,7 +68,7 @@ final class ComposeLoader {
     /** Returns the YAML documents of a file, before interpolation and normalization. */
     List<YamlValue> readDocuments(YamlValue file, ReadContext context) {
         if (file.text().matches("(?s)([a-z]+://|git@).*")) {
-            throw file.error("only files of this machine are read: fetch it first");
+            throw file.error("only local files are supported: download it first");
         }
         return documentCache.computeIfAbsent(context.resolvePath(file),
                 path -> YamlReader.read(context.fileSystem().displayName(path),
@@ -129,7 +129,7 @@ final class ComposeLoader {
             throw reference.error("there is no service " + InputQuoting.quote(name) + ": "
                     + InputQuoting.suggest(name,
                             (file.isPresent() ? candidates : candidates.without(current)).entries().keySet(),
-                            "say with file where it is"));
+                            "specify its location with file"));
         }
         YamlValue base = candidates.get(name);
         context.budget().charge(base);
@@ -178,7 +178,7 @@ final class ComposeLoader {
 
     private YamlValue withCycleCheck(Object target, YamlValue reference, Supplier<YamlValue> step) {
         if (!resolving.add(target)) {
-            throw reference.error("leads back to itself: leave it out");
+            throw reference.error("refers back to itself: leave it out");
         }
         try {
             ExpansionBudget.checkDepth(reference.location(), resolving.size());

@@ -216,7 +216,7 @@ public final class ComposeProject {
                         .collect(Collectors.toCollection(TreeSet::new));
         for (String profile : requestedProfiles) {
             if (!knownProfiles.contains(profile) && !profile.equals("*")) {
-                context.warnings().add(all.location(), "none has the profile " + InputQuoting.quote(profile) + ": "
+                context.warnings().add(all.location(), "no service has the profile " + InputQuoting.quote(profile) + ": "
                         + InputQuoting.suggest(profile, knownProfiles, "leave it out"));
             }
         }
@@ -225,7 +225,7 @@ public final class ComposeProject {
                 : requestedProfiles;
         YamlValue active = ServiceDependencies.activeServices(all, Set.copyOf(profiles), context, errors);
         if (active.entries().isEmpty()) {
-            throw all.error("all are turned off: add --profile " + knownProfiles.iterator().next());
+            throw all.error("all are disabled: add --profile " + knownProfiles.iterator().next());
         }
         return context.interpolates()
                 ? active.mapEntries((_, service) -> errors

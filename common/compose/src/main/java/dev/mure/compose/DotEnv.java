@@ -58,7 +58,7 @@ final class DotEnv {
             values.put(key, Interpolation.interpolate(value, location, context));
         }
         if (!consume(END_OF_LINE)) {
-            throw location.error("expected KEY=VALUE, with no blank in the key and nothing after a closing quote");
+            throw location.error("expected KEY=VALUE, with no space in the key and nothing after a closing quote");
         }
     }
 

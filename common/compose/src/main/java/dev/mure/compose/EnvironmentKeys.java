@@ -110,8 +110,8 @@ final class EnvironmentKeys {
         entries.stream().filter(entry -> file.isScalar() && STRIPPED_BY_COMPOSE.matcher(entry.text()).matches())
                 .findFirst()
                 .ifPresent(entry -> context.warnings().add(new SourceLocation(name, entry.line()),
-                        "quotes, comments and blanks at the end are part of the value, as with docker stack deploy: to have them taken off,"
-                                + " write \"- path: FILE\" under env_file"));
+                        "quotes, comments and trailing spaces are part of the value, as with docker stack deploy:"
+                + " to strip them, write \"- path: FILE\" under env_file"));
         return CommonSyntaxes
                 .parseKeyValues(
                         file.withContent(entries.stream().map(entry -> file.withContent(entry.text())).toList()))

@@ -29,14 +29,14 @@ final class ExpansionBudget {
     }
 
     static ComposeException limitExceeded(SourceLocation location) {
-        return location.error("written out, the files have more than " + MAX_VALUES + " values or "
+        return location.error("when expanded, the files have more than " + MAX_VALUES + " values or "
                 + (MAX_CHARACTERS >> 20) + " MiB: split the stack").asFatal();
     }
 
     static void checkDepth(SourceLocation location, int depth) {
         if (depth > MAX_DEPTH) {
             throw new SourceLocation(location.file(), location.line())
-                    .error("nested more than " + MAX_DEPTH + " deep: write it flatter").asFatal();
+                    .error("nested more than " + MAX_DEPTH + " levels deep: reduce the nesting").asFatal();
         }
     }
 }

@@ -48,7 +48,7 @@ final class IsolationWarnings {
             return "";
         }
         return switch (parts[0]) {
-            case "no-new-privileges" -> "no-new-privileges (setuid programs can gain rights)";
+            case "no-new-privileges" -> "no-new-privileges (setuid programs can gain privileges)";
             case "seccomp" -> "this seccomp profile (the engine's default applies)";
             case "apparmor" -> "this AppArmor profile (the engine's default applies)";
             case "label" -> "this SELinux label";
@@ -61,14 +61,14 @@ final class IsolationWarnings {
         return mode.startsWith("service:") || mode.startsWith("container:")
                 ? "the container gets a network of its own, so its traffic is not confined to that of "
                         + InputQuoting.quote(mode.substring(mode.indexOf(':') + 1)) + ", nor to a VPN there"
-                : "only host and none have one";
+                : "only host and none are supported";
     }
 
     /** Returns the consequence of ignoring an option of a mount, as the end of a sentence. */
     static String mountOption(String option) {
         return switch (option) {
             case "noexec" -> ": programs in the mount can be run";
-            case "nosuid" -> ": setuid programs in the mount can gain rights";
+            case "nosuid" -> ": setuid programs in the mount can gain privileges";
             case "nodev" -> ": device files in the mount are not blocked";
             default -> "";
         };

@@ -35,7 +35,7 @@ final class MountKeys {
     static final ValueSyntax SYNTAX =
             CommonSyntaxes.list(KEYS.withPreprocessor(MountKeys::toLongForm), mount -> List.of(target(mount)));
 
-    private static final String EXPECTED = "VOLUME:/target, ./folder:/target or /target, perhaps with :ro at the end";
+    private static final String EXPECTED = "VOLUME:/target, ./directory:/target or /target, optionally followed by :ro";
 
     private MountKeys() {}
 

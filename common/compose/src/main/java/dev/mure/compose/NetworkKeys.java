@@ -105,7 +105,7 @@ final class NetworkKeys {
         if (driver.text().equals("bridge")) {
             warnings.addNoEffect(driver, "each network spans all nodes, as with overlay");
         } else if (!driver.textOr("overlay").equals("overlay")) {
-            throw driver.invalidValue("overlay, the one kind of network that there is");
+            throw driver.invalidValue("overlay, the only supported driver");
         }
         if (!value.get("ipam").get("driver").textOr(DEFAULT).equals(DEFAULT)) {
             warnings.addNoEffect(value.get("ipam").get("driver"), ASSIGNED_BY_CLUSTER);

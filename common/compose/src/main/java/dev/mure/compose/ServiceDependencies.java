@@ -47,7 +47,7 @@ final class ServiceDependencies {
      */
     private static ComposeException missingDependency(String name, YamlValue dependency, YamlValue services) {
         return dependency.error(services.has(name)
-                ? InputQuoting.quote(name) + " is turned off: add --profile "
+                ? InputQuoting.quote(name) + " is disabled: add --profile "
                         + services.get(name).get("profiles").strings().getFirst()
                 : "there is no service " + InputQuoting.quote(name) + ": "
                         + InputQuoting.suggest(name, services.entries().keySet(), "leave it out"));

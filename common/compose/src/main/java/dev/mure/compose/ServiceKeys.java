@@ -104,17 +104,17 @@ final class ServiceKeys {
             .key("memswap_limit", CommonSyntaxes.SIZE)
             .field("mem_swappiness", "task.resources.memory_swappiness")
             .ignore("build and push the image first", "build")
-            .ignore("tasks are called after their service", "container_name")
+            .ignore("tasks are named after their service", "container_name")
             .ignore("services in one network reach each other by name, on all ports", "expose", "links",
                     "external_links")
-            .ignore("name what it needs with cap_add", "privileged")
+            .ignore("list the capabilities it needs in cap_add", "privileged")
             .ignore("mount the volumes by their names", "volumes_from")
             .ignore("each node pulls the image for its own platform when it needs it", "platform", "pull_policy",
                     "pull_refresh_after")
             .ignore("set a limit with cpus", "cpu_count", "cpu_percent", "cpu_period", "cpu_quota", "cpu_rt_period",
                     "cpu_rt_runtime", "cpu_shares", "cpuset")
             .ignore(GPU_ADVICE, "gpus")
-            .ignore("it is for containers of Windows", "credential_spec", "isolation")
+            .ignore("it is for Windows containers", "credential_spec", "isolation")
             .ignore("it is for docker compose", "attach", "develop", "models", "post_start", "pre_start", "pre_stop",
                     "provider", "use_api_socket")
             .ignore(IsolationWarnings::reason, IsolationWarnings.keys())

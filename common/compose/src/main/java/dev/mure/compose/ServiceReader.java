@@ -107,7 +107,7 @@ final class ServiceReader {
         }
         if (isJob()) {
             Stream.of("update_config", "rollback_config").map(service.get("deploy")::get).filter(YamlValue::isPresent)
-                    .forEach(config -> warnings.addNoEffect(config, "a job that changes is run anew"));
+                    .forEach(config -> warnings.addNoEffect(config, "a job runs again when it changes"));
             spec.clearUpdate().clearRollback();
         }
     }
@@ -129,7 +129,7 @@ final class ServiceReader {
                 if (isJob()) {
                     spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
                 } else {
-                    warnings.addNoEffect(restart, "for what runs once, set deploy.mode to replicated-job");
+                    warnings.addNoEffect(restart, "for a one-off task, set deploy.mode to replicated-job");
                 }
             }
             default -> throw restart.invalidValue("one of no, always, unless-stopped, on-failure, on-failure:3");

@@ -54,7 +54,7 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
         document.get(section).children().stream().filter(StackNamespace::isExternal)
                 .flatMap(declaration -> declaration.without("external").without("name").without("driver").children()
                         .stream())
-                .forEach(value -> warnings.addNoEffect(value, "what is external is used as it is"
+                .forEach(value -> warnings.addNoEffect(value, "an external object is used unchanged"
                         + (value.location().key().equals("internal") && Scalars.parseBoolean(value)
                                 ? ": unless the network was created as internal, its containers reach the outside"
                                 : "")));

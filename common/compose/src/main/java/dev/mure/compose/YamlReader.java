@@ -77,7 +77,7 @@ final class YamlReader {
             if (NO_BREAK_SPACE.matcher(lines.get(i)).lookingAt()) {
                 return Optional.of(
                         file.atLine(i + 1)
-                                .error("not valid YAML: write a blank in place of the no-break space (U+00A0)"));
+                                .error("not valid YAML: use a plain space instead of the no-break space (U+00A0)"));
             }
         }
         return Optional.empty();
@@ -89,7 +89,7 @@ final class YamlReader {
                 e.getContextMark().isPresent() ? file.atLine(line(e.getContextMark())) : location;
         String problem = e.getContext() + ' ' + e.getProblem();
         if (problem.contains("TAB")) {
-            return location.error("not valid YAML: write blanks in place of the tab");
+            return location.error("not valid YAML: use spaces instead of the tab");
         } else if (problem.contains("alias")) {
             return location.error(
                     "not valid YAML: no anchor above has the name after the *: correct it, or put the value in quotes");
@@ -98,18 +98,19 @@ final class YamlReader {
         } else if (problem.contains("quoted scalar")) {
             return contextLocation.error("not valid YAML: close the quote");
         } else if (problem.contains("simple key")) {
-            return contextLocation.error("not valid YAML: expected KEY: VALUE, with a blank after the colon");
+            return contextLocation.error("not valid YAML: expected KEY: VALUE, with a space after the colon");
         } else if (problem.contains("flow")) {
             return contextLocation
                     .error("not valid YAML: close the bracket, and put values with ${...} or commas in it in quotes");
         }
         return location.error("not valid YAML at column " + (e.getProblemMark().map(Mark::getColumn).orElse(0) + 1)
-                + ": check the indentation here and above, and put values with \": \" or a sign at their start in quotes");
+                + ": check the indentation here and above, and put values with \": \" or a leading special"
+                + " character in quotes");
     }
 
     private YamlValue toValue(Node node, SourceLocation location, int depth) {
         if (node.isRecursive()) {
-            throw location.error("has an alias of itself in it: remove the alias");
+            throw location.error("contains an alias of itself: remove the alias");
         }
         ExpansionBudget.checkDepth(location, depth);
         budget.charge(location, 1, node instanceof ScalarNode scalar ? scalar.getValue().length() : 0);
@@ -144,7 +145,7 @@ final class YamlReader {
             YamlValue value = toValue(entry.getValueNode(), location.child(key.getValue(), line), depth);
             YamlValue duplicate = entries.put(key.getValue(), value);
             if (duplicate != null) {
-                throw value.error("stands in line " + duplicate.location().line() + " already: keep one of the two");
+                throw value.error("is already defined in line " + duplicate.location().line() + ": keep one of the two");
             }
         }
         merged.forEach(mergeSource -> mergeSource.entries().forEach(entries::putIfAbsent));

@@ -124,7 +124,7 @@ record YamlValue(SourceLocation location, Content content, MergeMode mergeMode) 
         return switch (content) {
             case Mapping mapping -> mapping.entries();
             case Null _ -> Map.of();
-            case Scalar _ -> throw error("expected lines of KEY: VALUE, with a blank after the colon");
+            case Scalar _ -> throw error("expected lines of KEY: VALUE, with a space after the colon");
             case Sequence _ -> throw error("expected lines of KEY: VALUE, not a list");
         };
     }

@@ -109,7 +109,7 @@ class ChecksTest {
     @Test
     void checksServicesAndNetworksAgainstEachOther() {
         assertThat(errors(WEB + "  Web: {image: web}")).singleElement().asString()
-                .startsWith("standard input:4: services.Web: is there twice");
+                .startsWith("standard input:4: services.Web: is defined twice");
         assertThat(errors(WEB + "  db: {image: db, networks: {default: {aliases: [STACK_web]}}}")).singleElement()
                 .asString().contains("would hide service STACK_web");
         assertThat(errors(WEB + """
@@ -136,7 +136,7 @@ class ChecksTest {
     @Test
     void neverSuggestsTheServiceItself() {
         assertThat(errors(WEB + "    depends_on: [wep]")).singleElement().asString().endsWith("leave it out");
-        assertThat(errors(WEB + "    extends: wep")).singleElement().asString().endsWith("say with file where it is");
+        assertThat(errors(WEB + "    extends: wep")).singleElement().asString().endsWith("specify its location with file");
         assertThat(errors(WEB + "    depends_on: [web2]\n  wep1: {image: a}")).singleElement().asString()
                 .endsWith("did you mean wep1?");
     }

@@ -50,7 +50,7 @@ class ComposeProjectTest {
         Files.writeString(directory.resolve("app/web.env"), "A=1\nB=2 ");
 
         assertThat(load("services: {web: {image: web, env_file: web.env}}", true).warnings()).singleElement().asString()
-                .startsWith("app/web.env:2: quotes, comments and blanks at the end");
+                .startsWith("app/web.env:2: quotes, comments and trailing spaces");
     }
 
     @Test

@@ -37,7 +37,7 @@ class RefusalsTest {
             logging: {level: 1}                    | logging.level: unknown key: use one of driver, options
             deploy: {x-mure: {}}                   | deploy.x-mure: unknown key
             x-mure: {update: {canery: 1}}          | x-mure.update.canery: unknown key: did you mean canary?
-            image: other                           | image: stands in line 3 already
+            image: other                           | image: is already defined in line 3
             deploy: {replicas: -1}                 | deploy.replicas: invalid value "-1": expected a whole number, 0 or more
             deploy: {mode: global, replicas: 2}    | deploy.mode: global means one task on each node
             deploy: {update_config: {order: up}}   | deploy.update_config.order: invalid value "up": expected one of stop-first, start-first, auto
@@ -61,12 +61,12 @@ class RefusalsTest {
             secrets: [key]                         | secrets: "key" is not declared
             depends_on: [wep]                      | depends_on: there is no service "wep": leave it out
             depends_on: [web]                      | depends_on: these services wait for each other: shop_web, shop_web
-            extends: web                           | extends: leads back to itself
+            extends: web                           | extends: refers back to itself
             extends: {service: a, file: none.yml}  | extends.file: no such file: none.yml
             env_file: none.env                     | env_file: no such file: none.env
             user: ${WHO:?the owner}                | user: the variable WHO needs a value (the owner)
             hostname: {{.Node.ID}}                 | hostname: a value that begins with {{ needs quotes
-            labels: &a {b: *a}                     | labels: has an alias of itself in it
+            labels: &a {b: *a}                     | labels: contains an alias of itself
             """)
     void saysWhereAndWhat(String line, String message) {
         assertThat(refusal(WEB + "    " + line)).startsWith("standard input:4: services.web." + message);
@@ -84,7 +84,7 @@ class RefusalsTest {
         assertThat(refusal("name:\u00a0a\n" + WEB)).startsWith("standard input:1:").contains("no-break space");
         assertThat(refusal("service: {}")).endsWith("did you mean services?");
         assertThat(refusal("services:\n\tweb:"))
-                .isEqualTo("standard input:2: not valid YAML: write blanks in place of the tab");
+                .isEqualTo("standard input:2: not valid YAML: use spaces instead of the tab");
         assertThat(refusal(WEB + "   user: a"))
                 .startsWith("standard input:4: not valid YAML at column 4: check the indentation");
         assertThat(refusal(WEB + "\u0007")).startsWith("standard input:4: YAML does not allow the character U+0007");
@@ -93,7 +93,7 @@ class RefusalsTest {
         assertThat(refusal(WEB + "    scale: 2\n    deploy: {replicas: 3}"))
                 .contains("scale: differs from what deploy says");
         assertThat(refusal(WEB + "    depends_on: [db]\n  db: {profiles: [local]}")).endsWith("add --profile local");
-        assertThat(refusal("include: [a.yml]")).startsWith("a.yml:1: include: leads back to itself");
+        assertThat(refusal("include: [a.yml]")).startsWith("a.yml:1: include: refers back to itself");
         assertThat(refusal("include: [b.yml, c.yml]")).startsWith("c.yml:2: services.web: is also in b.yml:2");
         assertThat(refusal("include: [latin.yml]")).endsWith("line 2 is not in UTF-8: save the file as UTF-8");
     }

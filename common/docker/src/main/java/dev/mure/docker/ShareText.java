@@ -31,7 +31,7 @@ public final class ShareText {
             return Share.newBuilder().setCount(value).build();
         }
         if (value > MAX_PERCENT) {
-            throw new IllegalArgumentException("more than all");
+            throw new IllegalArgumentException("more than 100%");
         }
         return Share.newBuilder().setPercent(value).build();
     }

@@ -149,7 +149,7 @@ public final class SpecReader {
     private void handleUnknownField(String key, String path) throws InvalidFieldException {
         String name = key.toLowerCase(Locale.ROOT);
         if (WINDOWS_ONLY_FIELDS.contains(name)) {
-            throw new InvalidFieldException(path + key, "nothing: it is for containers of Windows");
+            throw new InvalidFieldException(path + key, "nothing: it is for Windows containers");
         }
         if (!IGNORED_FIELDS.contains(name)) {
             unknown.add(path + key);

@@ -19,7 +19,7 @@ public final class BuildTime {
         return now.isBefore(TIMESTAMP)
                 ? Optional.of("the clock of this machine says " + now
                         + ", which is before this build of Mure was made (" + TIMESTAMP
-                        + "): set it first ('timedatectl'), for certificates are dated by it")
+                        + "): set it first ('timedatectl'), because certificates are dated by it")
                 : Optional.empty();
     }
 }

@@ -73,7 +73,7 @@ public record SubnetLayout(AddressRange range, int virtualIpPrefix, int nodePref
 
     public AddressRange nodeSubnet(int meshNumber) {
         if (meshNumber < 1) {
-            throw new IllegalArgumentException("no number of a node: " + meshNumber);
+            throw new IllegalArgumentException("invalid node number: " + meshNumber);
         }
         return range.subnet(nodePrefix, virtualIpSubnets() + meshNumber - 1);
     }

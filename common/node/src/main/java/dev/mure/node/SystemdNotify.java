@@ -43,7 +43,7 @@ public final class SystemdNotify {
         try {
             sendDatagram(socket, text);
         } catch (Throwable e) { // Native method handles are declared to throw Throwable.
-            throw new IOException("systemd can't be told that this service is ready", e);
+            throw new IOException("can't notify systemd that this service is ready", e);
         }
     }
 
@@ -67,7 +67,7 @@ public final class SystemdNotify {
                                     FAMILY_BYTES + path.length);
             int _ = (int) nativeFunction("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(descriptor);
             if (sent < 0) {
-                throw new IllegalStateException("nobody listens on " + socket);
+                throw new IllegalStateException("nothing is listening on " + socket);
             }
         }
     }

@@ -67,7 +67,7 @@ public final class TextFile {
         }
         for (int i = 0; i < bytes.length; i++) {
             if (bytes[i] == 0) {
-                throw notText(bytes, 0, i, "has a zero byte, as UTF-16 has without its mark");
+                throw notText(bytes, 0, i, "has a NUL byte, as in UTF-16 without a byte order mark");
             }
         }
         return decode(bytes, 0, StandardCharsets.UTF_8);

@@ -19,7 +19,7 @@ public record UnresponsiveManager(Path root) {
     public static final UnresponsiveManager LOCAL = new UnresponsiveManager(Path.of("/"));
 
     private static final String UNIT = "mure-manager.service";
-    private static final String START_SERVICE = "its manager does not run: systemctl start mure-manager";
+    private static final String START_SERVICE = "its manager is not running: systemctl start mure-manager";
 
     /**
      * Returns why the manager of a data directory does not respond; empty if the directory is not a manager's or is not
@@ -31,11 +31,12 @@ public record UnresponsiveManager(Path root) {
             return Optional.empty();
         }
         if (isRunning(directory)) {
-            return Optional.of("its manager runs, but is not ready yet or has another socket: name that with --host");
+            return Optional.of("its manager is running, but is not ready yet or uses another socket: specify that"
+                + " with --host");
         }
         return Optional.of(directory.equals(root.resolve("var/lib/mure")) && isInstalled()
                 ? START_SERVICE
-                : "its manager does not run: mure manager"
+                : "its manager is not running: mure manager"
                         + (directory.equals(DataDirectory.defaultPath())
                                 ? ""
                                 : " --data-dir " + ShellQuoting.quote(directory.toString())));

@@ -48,6 +48,6 @@ class SystemdNotifyTest {
     @Test
     void saysWhenNobodyListens() {
         assertThatThrownBy(() -> SystemdNotify.send(temp.resolve("nobody").toString(), "READY=1"))
-                .isInstanceOf(IOException.class).hasMessageContaining("can't be told");
+                .isInstanceOf(IOException.class).hasMessageContaining("can't notify systemd");
     }
 }

@@ -42,8 +42,8 @@ class TextFileTest {
     @CsvSource(delimiter = '|', value = {
         "ISO-8859-1|line 2 is not in UTF-8: save the file as UTF-8",
         "windows-1252|line 2 is not in UTF-8: save the file as UTF-8",
-        "UTF-16LE|line 1 has a zero byte, as UTF-16 has without its mark: save the file as UTF-8",
-        "UTF-32LE|line 1 has a zero byte, as UTF-16 has without its mark: save the file as UTF-8"})
+        "UTF-16LE|line 1 has a NUL byte, as in UTF-16 without a byte order mark: save the file as UTF-8",
+        "UTF-32LE|line 1 has a NUL byte, as in UTF-16 without a byte order mark: save the file as UTF-8"})
     void saysInWhichLineItIsNotText(String charset, String message) throws IOException {
         Path file = file("A=1\nB=größer\n", Charset.forName(charset));
 

@@ -25,11 +25,11 @@ class UnresponsiveManagerTest {
         Path byHand = root.resolve("srv/my node");
         make("var/lib/mure", "raft-identity");
         make("srv/my node", "raft-identity");
-        assertThat(here.diagnose(service)).contains("its manager does not run: mure manager --data-dir " + service);
+        assertThat(here.diagnose(service)).contains("its manager is not running: mure manager --data-dir " + service);
         make("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(here.diagnose(service)).contains("its manager does not run: systemctl start mure-manager");
+        assertThat(here.diagnose(service)).contains("its manager is not running: systemctl start mure-manager");
         assertThat(here.diagnose(byHand))
-                .contains("its manager does not run: mure manager --data-dir '" + byHand + "'");
+                .contains("its manager is not running: mure manager --data-dir '" + byHand + "'");
         assertThat(here.diagnose(root.resolve("srv"))).isEmpty();
     }
 
@@ -40,7 +40,7 @@ class UnresponsiveManagerTest {
         make("usr/lib/systemd/system", "mure-manager.service");
         assertThat(here.diagnoseService()).as("installed, and nothing more").isEmpty();
         make("etc/systemd/system/multi-user.target.wants", "mure-manager.service");
-        assertThat(here.diagnoseService()).contains("its manager does not run: systemctl start mure-manager");
+        assertThat(here.diagnoseService()).contains("its manager is not running: systemctl start mure-manager");
         make("run/mure", "mure.sock");
         assertThat(here.diagnoseService()).isEmpty();
         assertThat(here.isServiceEnabled()).isTrue();

@@ -151,8 +151,9 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         }
         if (!VALUE.matcher(value).matches()) {
             return invalid(text, value.isEmpty()
-                    ? "has no value: write one behind the operator"
-                    : "has a value that can't be compared: use letters, digits, blanks and : - _ . * ( ) ? + [ ] \\ ^ $ | /");
+                    ? "has no value: write one after the operator"
+                    : "has a value that can't be compared: use letters, digits, spaces and : - _ . * ( ) ? + [ ] \\"
+                + " ^ $ | /");
         }
         Optional<LabelKey> label = LabelKey.parse(key);
         if (label.isPresent()) {
@@ -160,7 +161,7 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         }
         Optional<BuiltIn> builtIn = BuiltIn.forKey(key);
         if (builtIn.isEmpty()) {
-            return invalid(text, "has a key that is not known: use " + BuiltIn.keys()
+            return invalid(text, "has an unknown key: use " + BuiltIn.keys()
                     + ", node.labels.LABEL or engine.labels.LABEL");
         }
         if (builtIn.get() == BuiltIn.ROLE && !isRole(value)) {

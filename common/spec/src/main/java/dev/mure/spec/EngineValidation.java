@@ -83,7 +83,7 @@ final class EngineValidation {
             entry.require(!option.isBlank() && option.indexOf(' ') < 0,
                     quote(option) + " is not an option of resolv.conf");
             entry.warnIf(breaksServiceDiscovery(option, task),
-                    quote(option) + " is left out: with it, tasks in networks would find no service by its name");
+                    quote(option) + " is ignored: with it, tasks in networks could not resolve service names");
             entry.checkNoNul(List.of(option));
         }
     }

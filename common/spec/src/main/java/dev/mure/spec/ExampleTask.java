@@ -27,7 +27,7 @@ public record ExampleTask(TaskSpec spec, List<String> unrendered) {
             try {
                 return TaskTemplate.isTemplated(text) ? TaskTemplate.renderValue(text, task) : text;
             } catch (IllegalArgumentException e) {
-                warnings.add(quote(text) + " stays as it is written: " + e.getMessage());
+                warnings.add(quote(text) + " is left unexpanded: " + e.getMessage());
                 return text;
             }
         });

@@ -65,7 +65,7 @@ final class FileTargets {
         ProblemCollector secrets = problems.field("secrets", "secret");
         for (SecretReference secret : container.getSecretsList()) {
             String name = nameOf(secret.getSecretName(), secret.getSecretId());
-            if (secrets.require(!name.isEmpty(), "say which one, by its name")
+            if (secrets.require(!name.isEmpty(), "a name is required")
                     && (secret.hasFile() || secret.getEnv().isEmpty())) {
                 check(complete(secret.getFile(), name), SECRETS_DIRECTORY, usedPaths, secrets);
             }
@@ -73,7 +73,7 @@ final class FileTargets {
         ProblemCollector configs = problems.field("configs", "config");
         for (ConfigReference config : container.getConfigsList()) {
             String name = nameOf(config.getConfigName(), config.getConfigId());
-            if (configs.require(!name.isEmpty(), "say which one, by its name")) {
+            if (configs.require(!name.isEmpty(), "a name is required")) {
                 check(complete(config.getFile(), name), ROOT, usedPaths, configs);
             }
         }
@@ -94,7 +94,7 @@ final class FileTargets {
                         "target " + quote(path) + " is given twice: use another target")) {
             usedPaths.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
                     .ifPresent(other -> problems.fail("of the targets " + quote(other) + " and " + quote(path)
-                            + " one would have to be a directory and a file: use another target"));
+                            + " one would have to be both a directory and a file: use another target"));
         }
         problems.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quote(file.getUid()) + " is not a number");
         problems.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quote(file.getGid()) + " is not a number");

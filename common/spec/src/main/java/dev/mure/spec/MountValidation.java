@@ -95,7 +95,7 @@ final class MountValidation {
         mountProblems.require(named || options.getSubpath().isEmpty(), subpath + " needs a source");
         mountProblems.require(!options.getSubpath().startsWith("/") && !segments(options.getSubpath()).contains(".."),
                 subpath + ' '
-                        + quote(options.getSubpath()) + " must be a path within the volume, without a / at its begin");
+                        + quote(options.getSubpath()) + " must be a path within the volume, without a leading /");
         problems.withSubject("volume-label").checkLabels(options.getLabelsList());
         problems.withSubject("volume-opt").checkLabels(options.getDriverConfig().getOptionsList());
         problems.withSubject("volume-driver").checkNoNul(List.of(options.getDriverConfig().getName()));

@@ -45,19 +45,19 @@ final class NetworkValidation {
         Set<String> targets = new HashSet<>();
         for (NetworkAttachment network : attachments) {
             String target = network.getTarget();
-            networks.require(!target.isEmpty(), "say which one, by its name");
+            networks.require(!target.isEmpty(), "a name is required");
             networks.withSubject("").require(targets.add(target),
                     "network " + quoteIfNeeded(target) + " is given twice: give all its aliases at once");
             checkAliases(network, networks.withSubject("network " + quoteIfNeeded(target)));
         }
         boolean several = targets.size() > 1;
         networks.withSubject("network host").require(!several || !targets.contains(BuiltInNetworks.HOST),
-                "tasks in the network of their node are in no other one: leave the others out");
+                "tasks in the host network can't join other networks: leave the others out");
         networks.withSubject("network bridge").warnIf(several && targets.contains(BuiltInNetworks.BRIDGE),
                 "tasks in other networks do not join the engine's bridge as well: leave it out");
         if (targets.contains(BuiltInNetworks.NONE)) {
             ProblemCollector none = networks.withSubject("network none");
-            none.require(!several, "tasks without a network are in no other one: leave the others out");
+            none.require(!several, "tasks without a network can't join other networks: leave the others out");
             none.require(spec.getTask().getPortsCount() + spec.getEndpoint().getPortsCount() == 0,
                     "tasks without a network cannot be reached: leave out the published ports");
         }
@@ -66,13 +66,13 @@ final class NetworkValidation {
 
     private static void checkAliases(NetworkAttachment network, ProblemCollector problems) {
         problems.require(network.getAliasesCount() == 0 || !BuiltInNetworks.contains(network.getTarget()),
-                "no names are looked up there: leave out the aliases");
+                "names are not resolved in that network: leave out the aliases");
         for (String alias : network.getAliasesList()) {
             problems.entry(alias).require(ALIAS.matcher(alias).matches(), "alias " + quote(alias)
                     + " is not a valid name: use letters, digits, '-' and '_', first and last a letter or digit");
             problems.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS_PREFIX),
                     "alias " + quoteIfNeeded(alias)
-                            + ": names that begin with " + TASKS_PREFIX + " lead to single tasks: use another one");
+                            + ": names that begin with " + TASKS_PREFIX + " resolve to individual tasks: use another one");
         }
     }
 
@@ -92,7 +92,7 @@ final class NetworkValidation {
         UpdateConfig.Order order = spec.getUpdate().getOrder();
         drain.warnIf(drain.checkDuration(endpoint.getDrainPeriod()) && Durations.isPositive(endpoint.getDrainPeriod())
                 && order != UpdateConfig.Order.START_FIRST && order != UpdateConfig.Order.AUTO,
-                "during an update nobody serves new clients in place of a task that drains: use "
+                "during an update no task serves new clients in place of a draining task: use "
                         + problems.spelling("--update-order", "deploy.update_config.order:") + " start-first, or auto");
     }
 }

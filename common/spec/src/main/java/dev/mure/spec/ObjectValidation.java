@@ -57,7 +57,7 @@ public final class ObjectValidation {
             problems.field("network.options", subject).entry(option.getKey()).require(
                     !option.getKey().equals(Mtu.OPTION) || Mtu.parse(option.getValue()).isPresent(),
                     "option " + Mtu.OPTION + ": " + quote(option.getValue())
-                            + " is no size of packets: use a number from " + Mtu.MIN + " to "
+                            + " is not a valid packet size: use a number from " + Mtu.MIN + " to "
                             + Mtu.MAX);
         }
         if (!network.getSubnet().isEmpty()) {
@@ -71,7 +71,7 @@ public final class ObjectValidation {
         if (subnet.indexOf(':') >= 0) {
             problems.fail(displayed + ": networks have IPv4 addresses only: give a range such as 10.80.0.0/16");
         } else if (range.isEmpty()) {
-            problems.fail(displayed + " is no range of addresses: write it like 10.80.0.0/16");
+            problems.fail(displayed + " is not an address range: write it like 10.80.0.0/16");
         } else {
             int prefix = range.get().prefix();
             problems.require(prefix >= MIN_PREFIX && prefix <= SubnetLayout.MAX_PREFIX,
@@ -93,11 +93,11 @@ public final class ObjectValidation {
         if (!driver.isEmpty()
                 && problems.field("template_driver", "template-driver").require(driver.equals(TaskTemplate.DRIVER),
                         quote(driver) + " is not known: the only one is " + TaskTemplate.DRIVER)
-                && problems.require(data.isValidUtf8(), file + " is no text in UTF-8, so it can't be a template")) {
+                && problems.require(data.isValidUtf8(), file + " is not UTF-8 text, so it can't be a template")) {
             try {
                 TaskTemplate _ = TaskTemplate.parse(data.toStringUtf8());
             } catch (TemplateException e) {
-                problems.fail(file + " is no valid template: line " + e.line()
+                problems.fail(file + " is not a valid template: line " + e.line()
                         + (kind == Kind.SECRET ? " can't be read" : ": " + e.getMessage()));
             }
         }

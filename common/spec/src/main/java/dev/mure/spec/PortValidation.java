@@ -41,7 +41,7 @@ final class PortValidation {
             if (checkNumbers(port.getProtocol(), port.getTargetPort(), port.getPublishedPort(), problems)
                     && problems.require(port.getMode() == PortConfig.PublishMode.HOST, "port " + port.getTargetPort()
                             + " needs " + problems.spelling("mode=host", "mode: host")
-                            + ": what every node answers on is no port of the task's, but the service's")
+                            + ": an ingress port belongs to the service, not to the task")
                     && problems.require(seen.add(SpecDefaults.complete(port)), "target port " + port.getTargetPort()
                             + '/' + protocolName(port.getProtocol()) + " is given twice")) {
                 checkPublishedOnce(port.getProtocol(), port.getPublishedPort(), problems);

@@ -85,7 +85,7 @@ public final class StackValidation {
     private static void checkSize(String stack, long bytes, ProblemCollector problems) {
         problems.field("services").require(bytes <= SpecLimits.STACK_BYTES, "stack " + stack
                 + ": its services have more than " + SpecLimits.STACK_BYTES
-                + " bytes of settings: make several stacks of it, or put long texts into configs");
+                + " bytes of settings: split it into several stacks, or move long values into configs");
     }
 
     private static void checkUnique(Kind kind, List<String> names, ProblemCollector problems) {
@@ -93,7 +93,7 @@ public final class StackValidation {
         for (String name : names) {
             problems.object(kind, name).withSubject(ObjectValidation.kindName(kind) + " " + quoteIfNeeded(name))
                     .require(seen.add(name),
-                            "is there twice: give one of them another name");
+                            "is defined twice: rename one of them");
         }
     }
 
@@ -104,7 +104,7 @@ public final class StackValidation {
         dependencies.forEach((service, names) -> names.stream().filter(name -> !dependencies.containsKey(name))
                 .forEach(name -> problems.object(Kind.SERVICE, service)
                         .field("depends_on", "service " + quoteIfNeeded(service))
-                        .fail("depends on " + quoteIfNeeded(name) + ", which is no service of the stack")));
+                        .fail("depends on " + quoteIfNeeded(name) + ", which is not a service of the stack")));
         Set<String> visited = new HashSet<>();
         for (String service : dependencies.keySet()) {
             checkCycles(service, dependencies, visited, problems);

@@ -178,12 +178,12 @@ final class TaskSpecValidation {
         problems.field("reservations.pids", "limit-pids").require(reservations.getPids() == 0,
                 "processes can be limited, not reserved");
         problems.field("limits.generic_resources", "generic-resource").require(limits.getGenericResourcesCount() == 0,
-                "what nodes declare can be reserved, not limited");
+                "generic resources can be reserved, not limited");
         checkGenericResources(reservations.getGenericResourcesList(),
                 problems.field("reservations.generic_resources", "generic-resource"));
         ProblemCollector swap = problems.field("swap_bytes", "memory-swap");
         swap.require(!resources.hasSwapBytes() || limits.getMemoryBytes() > 0,
-                "swap is counted beside a memory limit: give " + problems.spelling("limit-memory", "mem_limit")
+                "swap requires a memory limit: give " + problems.spelling("limit-memory", "mem_limit")
                         + " as well");
         swap.require(resources.getSwapBytes() >= -1, "use a number of bytes, or -1 for no limit");
         problems.field("memory_swappiness", "memory-swappiness").require(
@@ -202,7 +202,7 @@ final class TaskSpecValidation {
                 continue;
             }
             entry.warnIf(named, "a task gets any free " + kind + ", not necessarily "
-                    + quote(resource.getNamedResourceSpec().getValue()) + ": ask for a number of them");
+                    + quote(resource.getNamedResourceSpec().getValue()) + ": request a count instead");
             entry.require(named || resource.getDiscreteResourceSpec().getValue() > 0, kind + " needs a number");
             entry.require(named || countedKinds.add(kind), kind + " is given twice");
         }

@@ -43,7 +43,7 @@ public record UpdateConfigValidation(String flagPrefix) {
      */
     public void check(SetRollout changes) throws InvalidSpecException {
         if (changes.equals(SetRollout.getDefaultInstance())) {
-            throw new InvalidSpecException("set: say what to change, for example the parallelism");
+            throw new InvalidSpecException("set: specify what to change, for example the parallelism");
         }
         UpdateConfig.Builder config = UpdateConfig.newBuilder()
                 .setDelay(changes.getDelay())

@@ -107,12 +107,12 @@ class ConstraintsTest {
         "node.labels.zone=a | \"node.labels.zone=a\" has neither == nor !=: write KEY==VALUE or KEY!=VALUE, for example"
                 + " node.labels.zone==a",
         "==a | \"==a\" has no valid key: write KEY==VALUE or KEY!=VALUE, for example node.labels.zone==a",
-        "node.id== | \"node.id==\" has no value: write one behind the operator",
-        "node.id==ä | \"node.id==ä\" has a value that can't be compared: use letters, digits, blanks and"
-                + " : - _ . * ( ) ? + [ ] \\ ^ $ | /",
-        "zone==a | \"zone==a\" has a key that is not known: use node.id, node.hostname, node.ip, node.role, node.platform.os,"
-                + " node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
-        "node.labels.==a | \"node.labels.==a\" has a key that is not known: use node.id, node.hostname, node.ip, node.role,"
+        "node.id== | \"node.id==\" has no value: write one after the operator",
+        "node.id==ä | \"node.id==ä\" has a value that can't be compared: use letters, digits, spaces and : - _ . *"
+                + " ( ) ? + [ ] \\ ^ $ | /",
+        "zone==a | \"zone==a\" has an unknown key: use node.id, node.hostname, node.ip, node.role,"
+                + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
+        "node.labels.==a | \"node.labels.==a\" has an unknown key: use node.id, node.hostname, node.ip, node.role,"
                 + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
         "node.role==leader | \"node.role==leader\" asks for a role that no node has: use manager or worker"})
     void aFaultIsToldInOneLine(String line) {

@@ -27,7 +27,7 @@ class SwarmCompatibilityTest {
             task { networks { target: 'bridge' } } endpoint { ports { target_port: 80 } }         |
             task { networks { target: 'bridge' } networks { target: 'shop' } }                    | do not join the engine's bridge
             task { container { stop_signal: 'sigquit' capability_add: 'net_admin' } }             |
-            task { container { dns { options: 'ndots:2' } } networks { target: 'shop' } }         | "ndots:2" is left out
+            task { container { dns { options: 'ndots:2' } } networks { target: 'shop' } }         | "ndots:2" is ignored
             global_job {} rollback { delay { seconds: 1 } }                                       | rollback config of a job has no effect
             """)
     void accepts(String fields, String warning) throws Exception {

@@ -47,7 +47,7 @@ public final class AuthorityFile {
                     Pem.decodeAll(Pem.PRIVATE_KEY, text, 1).getFirst()));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(
-                    file + " is damaged (" + e.getMessage() + "): empty the data directory and begin anew",
+                    file + " is damaged (" + e.getMessage() + "): empty the data directory and start over",
                     e);
         }
     }

@@ -122,14 +122,14 @@ public final class CertificateAuthority {
         }
         X509Certificate certificate = authority.root.certificate();
         require(NodeKey.isAcceptable(certificate.getPublicKey()), "its key must be ECDSA on P-256");
-        require(certificate.getBasicConstraints() >= 0, "it is not one of an authority (CA:TRUE)");
+        require(certificate.getBasicConstraints() >= 0, "it is not a CA certificate (CA:TRUE)");
         boolean[] keyUsage = certificate.getKeyUsage();
         require(keyUsage == null || keyUsage[KEY_CERT_SIGN_BIT], "its key may not sign certificates");
         require(!now.isBefore(certificate.getNotBefore().toInstant()), "it is not valid yet");
         require(!now.plus(MIN_REMAINING_VALIDITY).isAfter(certificate.getNotAfter().toInstant()),
-                "it must be good for at least " + MIN_REMAINING_VALIDITY.toDays() + " days");
+                "it must be valid for at least " + MIN_REMAINING_VALIDITY.toDays() + " days");
         require(isSignedBy(certificate, certificate.getPublicKey()), "it is not self-signed");
-        require(authority.matchesKeyOf(certificate), "the key is not that of the certificate");
+        require(authority.matchesKeyOf(certificate), "the key does not match the certificate");
         return authority;
     }
 

@@ -134,7 +134,7 @@ public final class CertificateEnroller {
         if (!credentials.identity().nodeId().equals(current.identity().nodeId())
                 || !credentials.identity().clusterId().equals(current.identity().clusterId())
                 || Collections.disjoint(credentials.trustedRoots(), current.trustedRoots())) {
-            throw new IOException("the new certificate is of another node or cluster: " + credentials.identity());
+            throw new IOException("the new certificate is for another node or cluster: " + credentials.identity());
         }
         file.write(credentials);
         return credentials;
@@ -150,7 +150,7 @@ public final class CertificateEnroller {
             }
             return credentials;
         } catch (CertificateException e) {
-            throw new IOException("the certificate that was issued is of no use: " + e.getMessage(), e);
+            throw new IOException("the certificate that was issued is unusable: " + e.getMessage(), e);
         }
     }
 }

@@ -50,7 +50,7 @@ public final class CertificateRequest {
                             .build(keys.getPrivate()))
                     .getEncoded();
         } catch (OperatorCreationException | IOException e) {
-            throw new IllegalStateException("a key of our own can't sign", e);
+            throw new IllegalStateException("can't sign with the local key", e);
         }
     }
 

@@ -61,7 +61,7 @@ public final class CredentialFile {
                     Certificates.parse(certificates.get(0)), RootCertificate.parse(certificates.get(1)), outgoing));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(path() + " is damaged (" + e.getMessage()
-                    + "): bring it back, or empty the data directory and join again with a token", e);
+                    + "): restore it, or empty the data directory and join again with a token", e);
         }
     }
 

@@ -135,7 +135,7 @@ public final class CredentialRenewal {
             }
         } catch (UnknownKeyException e) {
             retryAt = now.plus(SLOW_RETRY_DELAY);
-            log.warn("The certificate, good from {}, can't be renewed: {}", tls.credentials().formatValidity(),
+            log.warn("Cannot renew the certificate (valid from {}): {}", tls.credentials().formatValidity(),
                     e.getMessage());
             boolean _ = keyRejected.complete(e.getMessage());
         } catch (IOException e) {
@@ -144,7 +144,7 @@ public final class CredentialRenewal {
             retryAt = now.plus(urgent ? URGENT_RETRY_DELAY : RenewalTime.retryDelay(failures));
             // Urgent renewals are retried twice a second, so only warn when the failure count is a power of two.
             Level level = !urgent || Integer.bitCount(failures) == 1 ? Level.WARN : Level.DEBUG;
-            log.atLevel(level).log("The certificate, good from {}, is not renewed yet: {}",
+            log.atLevel(level).log("Certificate renewal failed (valid from {}); will retry: {}",
                     tls.credentials().formatValidity(), e.getMessage());
         }
         return nextDelay(now);
@@ -235,7 +235,7 @@ public final class CredentialRenewal {
             desired.compareAndSet(snapshot, snapshot.map(target -> target.withConfirmedRoot(credentials)));
         } catch (IOException e) {
             confirmationFailures++;
-            log.debug("The cluster does not know yet which root is behind this node's certificate: {}", e.getMessage());
+            log.debug("Cannot yet report the root of this node's certificate to the cluster: {}", e.getMessage());
         }
     }
 
@@ -243,20 +243,21 @@ public final class CredentialRenewal {
         Credentials previous = tls.credentials();
         tls.adopt(credentials);
         if (credentials.certificate().equals(previous.certificate())) {
-            log.info("The cluster's root before the present one is trusted no more");
+            log.info("The cluster's previous root certificate is no longer trusted");
             return;
         }
         jitter = random.nextDouble();
         failures = 0;
         retryAt = Instant.MIN;
-        log.info("A new certificate is in use, good until {}", credentials.expiresAt());
+        log.info("A new certificate is in use, valid until {}", credentials.expiresAt());
     }
 
     private void checkClockSkew(Instant now) {
         if (!isValidAt(now)) {
             retryAt = now.plus(SLOW_RETRY_DELAY);
             log.warn(
-                    "The new certificate is good from {}, and here it is {}: set the clocks of this node and of the managers",
+                    "The new certificate is valid from {}, but the local time is {}: set the clocks of this node"
+                + " and of the managers",
                     tls.credentials().formatValidity(), now);
         }
     }

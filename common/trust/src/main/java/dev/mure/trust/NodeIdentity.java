@@ -19,7 +19,7 @@ public record NodeIdentity(String nodeId, NodeRole role, String clusterId) imple
     public static NodeIdentity of(X509Certificate certificate) throws CertificateException {
         CertificateSubject subject = CertificateSubject.of(certificate);
         NodeRole role = NodeRole.ofUnit(subject.unit())
-                .orElseThrow(() -> new CertificateException("the certificate names no role of a node"));
+                .orElseThrow(() -> new CertificateException("the certificate names no node role"));
         return new NodeIdentity(subject.name(), role, subject.organisation());
     }
 }

@@ -123,7 +123,7 @@ public final class NodeTls {
                 return switch (peer) {
                     case NodeIdentity node when nodeRoles.contains(node.role()) -> Optional.empty();
                     case OperatorIdentity operator when operatorRoles.contains(operator.role()) -> Optional.empty();
-                    default -> Optional.of(describe(peer) + " has no business here");
+                    default -> Optional.of(describe(peer) + " is not allowed on this endpoint");
                 };
             };
         }
@@ -164,7 +164,7 @@ public final class NodeTls {
         PeerPolicy policy() {
             return peer -> peer instanceof NodeIdentity node && node.role() == NodeRole.MANAGER
                     ? Optional.empty()
-                    : Optional.of("who answers is no manager");
+                    : Optional.of("the peer is not a manager");
         }
     }
 }

@@ -29,7 +29,7 @@ public record OutgoingRoot(RootCertificate root, X509Certificate crossCertificat
     void requireCrossSigned(RootCertificate successor) throws CertificateException {
         TrustChain.requireSignedBy(root, crossCertificate);
         if (!crossCertificate.getPublicKey().equals(successor.certificate().getPublicKey())) {
-            throw new CertificateException("the old root stands behind another one than the new root");
+            throw new CertificateException("the old root's cross-certificate is not for the new root");
         }
     }
 }

@@ -88,7 +88,7 @@ public record ServerNames(Set<String> all) {
         List<String> hosts = Stream.of(names.getNames()).map(ServerNames::decode).toList();
         for (String host : hosts) {
             if (!isValidHost(host)) {
-                throw new IllegalArgumentException("the certificate request names what is no host");
+                throw new IllegalArgumentException("the certificate request contains an invalid host name");
             }
         }
         return of(hosts);

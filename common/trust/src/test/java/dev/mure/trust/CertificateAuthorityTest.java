@@ -174,11 +174,11 @@ class CertificateAuthorityTest {
         Instant now = Instant.now();
         Credentials node = cluster.credentials("n", NodeRole.WORKER);
         assertUnfit(() -> CertificateAuthority.ofOperator(own.root().encoded(), cluster.authority.encodedKey(), now),
-                "the key is not that of the certificate");
+                "the key does not match the certificate");
         assertUnfit(() -> CertificateAuthority.ofOperator(Certificates.encoded(node.certificate()),
-                node.key().getEncoded(), now), "it is not one of an authority");
+                node.key().getEncoded(), now), "it is not a CA certificate");
         assertUnfit(() -> CertificateAuthority.ofOperator(own.root().encoded(), own.encodedKey(),
-                now.plus(Duration.ofDays(19 * 365 + 1))), "it must be good for at least 365 days");
+                now.plus(Duration.ofDays(19 * 365 + 1))), "it must be valid for at least 365 days");
         assertUnfit(() -> CertificateAuthority.ofOperator(own.root().encoded(), own.encodedKey(),
                 now.minus(Duration.ofDays(1))), "it is not valid yet");
         assertUnfit(() -> CertificateAuthority.ofOperator(own.encodedKey(), own.encodedKey(), now), "can't be read");

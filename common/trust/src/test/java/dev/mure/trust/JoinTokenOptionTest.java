@@ -34,7 +34,7 @@ class JoinTokenOptionTest {
     void saysWhyAFileIsNoTextWithoutRepeatingIt() {
         assertThatThrownBy(() -> in(token.getBytes(StandardCharsets.UTF_16LE)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("--token-file " + directory.resolve("token") + ": line 1 has a zero byte")
+                .hasMessageStartingWith("--token-file " + directory.resolve("token") + ": line 1 has a NUL byte")
                 .hasMessageNotContaining(token);
     }
 

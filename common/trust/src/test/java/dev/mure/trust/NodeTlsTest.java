@@ -90,7 +90,7 @@ class NodeTlsTest {
     void aWorkerIsNotLetInWhereOnlyManagersAre() {
         assertThatThrownBy(
                 () -> handshake(manager, manager.trustManager(MANAGERS), worker, worker.trustManager(MANAGERS)))
-                .isInstanceOf(SSLException.class).hasMessageContaining("has no business here");
+                .isInstanceOf(SSLException.class).hasMessageContaining("is not allowed on this endpoint");
     }
 
     @Test

@@ -35,7 +35,7 @@ class ExpiringCertificateIT {
         ManagerNode manager = cluster.follower();
         cluster.clock(manager).step(LATE);
         await("a new certificate").atMost(LIMIT)
-                .until(() -> manager.process().log().contains("A new certificate is in use, good until"));
+                .until(() -> manager.process().log().contains("A new certificate is in use, valid until"));
         cluster.clock(manager).step(Duration.ZERO);
 
         // Every connection of it is made anew, with the new certificate.

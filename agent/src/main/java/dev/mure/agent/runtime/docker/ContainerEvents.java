@@ -72,7 +72,7 @@ final class ContainerEvents implements AutoCloseable {
                             new InputStreamReader(response.getBody(), StandardCharsets.UTF_8)).lines()
                             .anyMatch(event -> containerId(event).equals(containerId)));
         } catch (EngineApiException e) {
-            log.debug("Whether container {} got a signal is unknown", containerId, e);
+            log.debug("Cannot determine whether container {} received a signal", containerId, e);
             return false;
         }
     }
@@ -116,7 +116,7 @@ final class ContainerEvents implements AutoCloseable {
                 try {
                     var _ = engine.stream("events", Method.GET, EVENTS_PATH, this::deliver);
                 } catch (ContainerRuntimeException | EngineApiException e) {
-                    log.debug("No events from the engine, trying again", e);
+                    log.debug("Event stream of the engine failed; retrying", e);
                 }
                 Thread.sleep(RECONNECT_DELAY);
             }
@@ -135,7 +135,7 @@ final class ContainerEvents implements AutoCloseable {
                 subscription.wakeups.release();
             }
         }
-        throw new EOFException("the engine told its last event");
+        throw new EOFException("the engine closed the event stream");
     }
 
     /** Returns the id of an event's container; empty for a malformed event, which must not abort the stream. */
@@ -147,7 +147,7 @@ final class ContainerEvents implements AutoCloseable {
                             ? id.getAsString()
                             : "";
         } catch (JsonParseException e) {
-            log.debug("Not an event: {}", event, e);
+            log.debug("Malformed engine event: {}", event, e);
             return "";
         }
     }

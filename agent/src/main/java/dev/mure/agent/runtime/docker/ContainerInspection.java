@@ -120,7 +120,7 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
         }
         return code == SIGKILL_EXIT_CODE
                 ? "out of memory"
-                : Stream.of(error, "one of its processes was killed for want of memory")
+                : Stream.of(error, "one of its processes was killed for lack of memory")
                         .filter(text -> !text.isEmpty())
                         .collect(Collectors.joining("; "));
     }

@@ -110,7 +110,7 @@ final class DockerExec implements RunningCommand {
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n") < 0) {
             if (head.length() > MAX_HEAD_BYTES || !fillBuffer()) {
-                throw new IOException("its answer is not HTTP");
+                throw new IOException("its response is not HTTP");
             }
             head.append((char) (buffer.get() & 0xff));
         }
@@ -180,7 +180,7 @@ final class DockerExec implements RunningCommand {
         }
         if (status.running()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
-                    "the command closed its output and goes on: its exit code is not known");
+                    "the command closed its output but is still running: its exit code is unknown");
         }
         // Older engines report every start failure as not executable, even if the command was not found.
         return TaskOutput.newBuilder()
@@ -211,7 +211,7 @@ final class DockerExec implements RunningCommand {
             case DATA -> write(input.getData().asReadOnlyByteBuffer());
             case END -> channel.shutdownOutput();
             case SIZE -> resize(input.getSize());
-            case KIND_NOT_SET -> log.debug("An input of a later version");
+            case KIND_NOT_SET -> log.debug("Ignoring an input type from a newer version");
         }
     }
 
@@ -226,7 +226,7 @@ final class DockerExec implements RunningCommand {
             engine.run("resize exec", REQUEST_TIMEOUT,
                     docker -> docker.resizeExecCmd(id).withSize(size.getRows(), size.getColumns()).exec());
         } catch (EngineApiException e) {
-            log.debug("The terminal keeps its size: {}", e.reason());
+            log.debug("Cannot resize the terminal: {}", e.reason());
         }
     }
 

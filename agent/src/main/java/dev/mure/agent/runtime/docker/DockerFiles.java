@@ -63,8 +63,7 @@ public final class DockerFiles implements AutoCloseable {
         TaskFileMounts tmpfs = directories
                 .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                         files.getFirst()
-                                + ": this node can't give it to containers: its agent must be root on the engine's"
-                                + " machine"));
+                                + ": this node can't provide it to containers: its agent must be root on the engine's machine"));
         try {
             tmpfs.write(taskId, remappedRoot.remapOwners(ContainerFiles.of(files).entries()));
         } catch (IOException | UncheckedIOException e) {
@@ -94,7 +93,8 @@ public final class DockerFiles implements AutoCloseable {
         }
         SecretEnvLauncher envLauncher =
                 launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                        "secrets can't be variables on this node: there is no launcher for its processor"));
+                        "secrets can't be passed as environment variables on this node: there is no launcher for"
+                + " its architecture"));
         List<String> command = SecretEnvLauncher.command(request.spec(), image.get());
         Path launcherPath = envLauncher.install();
         return create -> SecretEnvLauncher.wrap(files.addMounts(create, directory), launcherPath, command,

@@ -66,7 +66,7 @@ final class DockerLogReader {
         }
         if (corrupt) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "the engine's file of this log is damaged, as after a power cut: lines may be missing");
+                    "the engine's log file is damaged, for example by a power cut: lines may be missing");
         }
     }
 

@@ -135,7 +135,7 @@ public final class DockerNetworks implements AutoCloseable {
                 return create.exec();
             });
         } catch (EngineApiException e) {
-            throw failure("the container engine does not make network " + network.name(), e);
+            throw failure("the container engine can't create network " + network.name(), e);
         }
     }
 
@@ -160,7 +160,7 @@ public final class DockerNetworks implements AutoCloseable {
                     docker -> docker.removeNetworkCmd(network.id()).exec());
         } catch (EngineApiException e) {
             if (e.status() != NOT_FOUND) {
-                throw failure("the container engine does not remove network " + network.name(), e);
+                throw failure("the container engine can't remove network " + network.name(), e);
             }
         }
     }

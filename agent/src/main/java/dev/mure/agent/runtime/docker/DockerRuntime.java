@@ -164,8 +164,9 @@ public final class DockerRuntime implements ContainerRuntime {
             Info info = engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec());
             if (EngineCapabilities.isInDockerSwarm(info) && !swarmWarningLogged.getAndSet(true)) {
                 log.warn(
-                        "The engine is in a swarm of Docker's too, whose services go on beside those of Mure."
-                                + " 'mure import' moves them over; then it can leave: docker --host {} swarm leave --force",
+                        "The engine is also in a Docker swarm, whose services keep running alongside Mure's."
+                + " Migrate them with 'mure import', then leave that swarm: docker --host {} swarm leave"
+                + " --force",
                         address);
             }
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),
@@ -330,7 +331,7 @@ public final class DockerRuntime implements ContainerRuntime {
                 .orElse(exited);
         return result instanceof ContainerState.Exited
                 && events.wasSignalled(container.id(), current.minus(SIGNAL_WINDOW), current)
-                        ? new ContainerState.Lost("somebody else stopped its container")
+                        ? new ContainerState.Lost("its container was stopped outside Mure")
                         : result;
     }
 

@@ -140,7 +140,7 @@ final class EngineContainers {
     /** Returns the containers of other nodes of the cluster. */
     List<NeighbourContainer> listNeighbours(NodeScope scope) throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.call("list containers of others", QUERY_TIMEOUT, docker -> docker.listContainersCmd()
+            return engine.call("list other containers", QUERY_TIMEOUT, docker -> docker.listContainersCmd()
                     .withShowAll(true)
                     .withLabelFilter(Map.of(ContainerLabels.CLUSTER, scope.clusterId()))
                     .exec())
@@ -258,7 +258,7 @@ final class EngineContainers {
             if (unsupported.isPresent()) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, unsupported.get()
                         + " is not known to this container engine (API "
-                        + version.map(ApiVersion::toString).orElse("unknown") + "): it would pass over it");
+                        + version.map(ApiVersion::toString).orElse("unknown") + "): the engine would ignore it");
             }
         }
     }

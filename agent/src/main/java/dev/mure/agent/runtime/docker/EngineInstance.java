@@ -38,7 +38,7 @@ record EngineInstance(Instant startedAt) {
                             .findFirst()
                             .map(created -> new EngineInstance(created.toInstant())));
         } catch (EngineConnection.EngineApiException e) {
-            log.debug("When the engine was started is unknown", e);
+            log.debug("Cannot determine the engine's start time", e);
             return Optional.empty();
         }
     }

@@ -66,11 +66,11 @@ final class LogChunkReader {
         }
         int length = new DataInputStream(new ByteArrayInputStream(header, 4, 4)).readInt();
         if (length < 0 || length > MAX_CHUNK_BYTES) {
-            throw new IOException("the engine's log has a piece of " + Integer.toUnsignedLong(length) + " bytes");
+            throw new IOException("the engine's log has a chunk of " + Integer.toUnsignedLong(length) + " bytes");
         }
         byte[] chunk = in.readNBytes(length);
         if (chunk.length < length) {
-            throw new EOFException("the engine's log broke off");
+            throw new EOFException("the engine's log ended unexpectedly");
         }
         return Optional.of(parse(chunk, chunk.length, header[0] == STDERR_STREAM));
     }
@@ -98,7 +98,7 @@ final class LogChunkReader {
         int timeEnd = indexOfSpace(chunk, 0);
         int details = indexOfSpace(chunk, timeEnd + 1);
         if (timeEnd < 0 || details < 0) {
-            throw new IOException("the engine's log has a piece without a time");
+            throw new IOException("the engine's log has a chunk without a timestamp");
         }
         try {
             return LogLine.newBuilder()
@@ -110,7 +110,7 @@ final class LogChunkReader {
                     .setText(ByteString.copyFrom(chunk, details + 1, length - details - 1))
                     .build();
         } catch (DateTimeException e) {
-            throw new IOException("the engine's log has a piece without a time", e);
+            throw new IOException("the engine's log has a chunk without a timestamp", e);
         }
     }
 

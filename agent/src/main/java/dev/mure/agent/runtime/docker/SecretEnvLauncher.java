@@ -75,7 +75,7 @@ record SecretEnvLauncher(BundledExecutable executable) {
             return hostPath;
         } catch (IOException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "secrets can't be variables on this node now: " + e.getMessage(), e);
+                    "secrets can't be passed as environment variables on this node now: " + e.getMessage(), e);
         }
     }
 

@@ -51,7 +51,7 @@ record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<
         for (List<String> values : List.of(orEmpty(fields.entrypoint), orEmpty(fields.cmd), orEmpty(fields.env),
                 fields.healthcheck == null ? List.<String>of() : fields.healthcheck.test)) {
             if (values.stream().anyMatch(Objects::isNull)) {
-                throw new JsonParseException("a list in it has a null");
+                throw new JsonParseException("a list in it contains null");
             }
         }
         return new ImageConfig(directory, orEmpty(fields.entrypoint), orEmpty(fields.cmd), orEmpty(fields.env),

@@ -130,7 +130,7 @@ final class ProcessExec implements RunningCommand {
     private static List<String> terminalCommandLine(TaskCommand command) throws ContainerRuntimeException {
         if (!Files.isExecutable(Path.of(SCRIPT))) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
-                    "a terminal for a process needs the program " + SCRIPT + " (package bsdutils): go on without -t");
+                    "a terminal for a process needs the program " + SCRIPT + " (package bsdutils): retry without -t");
         }
         TerminalSize size = command.getTerminal();
         StringBuilder line = new StringBuilder();
@@ -222,13 +222,13 @@ final class ProcessExec implements RunningCommand {
             try {
                 taskExit.await();
             } catch (ContainerRuntimeException e) {
-                log.debug("Nothing is left of the task", e);
+                log.debug("The task no longer exists", e);
             }
             if (process.isAlive()) {
                 Signals.sendToGroup("KILL", process.pid());
             }
         } catch (IOException e) {
-            log.warn("A command outlives its task: {}", e.getMessage());
+            log.warn("Cannot kill an exec command after its task exited: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

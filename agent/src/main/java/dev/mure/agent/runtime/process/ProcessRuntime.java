@@ -239,7 +239,7 @@ public final class ProcessRuntime implements ContainerRuntime {
     private TaskFileMounts requireFileMounts(List<TaskFile> files) throws ContainerRuntimeException {
         return fileMounts.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                 files.getFirst()
-                        + ": this machine has no directory in memory (/run, /dev/shm) that the agent may write to"));
+                        + ": this machine has no in-memory directory (/run, /dev/shm) that the agent may write to"));
     }
 
     @Override
@@ -364,7 +364,7 @@ public final class ProcessRuntime implements ContainerRuntime {
             }
             if (isRunning(directory)) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
-                        "task " + container.taskId() + " does not end after SIGKILL");
+                        "task " + container.taskId() + " did not exit after SIGKILL");
             }
             killLeftovers(container.taskId(), directory);
         } catch (IOException | UncheckedIOException e) {
@@ -391,7 +391,7 @@ public final class ProcessRuntime implements ContainerRuntime {
     /** No-op: plain processes have no volumes, and services with mounts are rejected. */
     @Override
     public void deleteVolume(String name) {
-        log.debug("There is no volume {}", name);
+        log.debug("Volume {} does not exist", name);
     }
 
     @Override

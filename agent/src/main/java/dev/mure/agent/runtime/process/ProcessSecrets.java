@@ -29,7 +29,7 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                 if (target.getName().startsWith("/")) {
                     throw applicationError(
                             file + ": target " + target.getName() + " is not possible for a plain process, which finds"
-                                    + " it in $" + DIRECTORY_VARIABLE + ": use a name without '/' at its beginning");
+                                    + " it in $" + DIRECTORY_VARIABLE + ": use a name without a leading '/'");
                 }
                 // No owner or group is set: changing them needs privileges, and other users cannot enter the directory.
                 TaskFileMounts.Entry entry =
@@ -52,7 +52,7 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
         String text = file.content().toStringUtf8();
         if (!file.content().isValidUtf8() || text.indexOf('\0') >= 0) {
             throw applicationError(
-                    file + " is no text, so it can't be the variable " + file.env() + ": use it as a file");
+                    file + " is not text, so it can't be the variable " + file.env() + ": use it as a file");
         }
         return text.replaceFirst("[\r\n]+$", "");
     }

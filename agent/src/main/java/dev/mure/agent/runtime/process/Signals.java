@@ -27,7 +27,7 @@ final class Signals {
                 .start();
         if (!kill.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             kill.destroyForcibly();
-            throw new IOException("kill -s " + signal + " " + target + " does not end");
+            throw new IOException("kill -s " + signal + " " + target + " timed out");
         }
     }
 }

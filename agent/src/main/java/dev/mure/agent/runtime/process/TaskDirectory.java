@@ -95,7 +95,7 @@ record TaskDirectory(Path path) {
             Path file = shimFile();
             if (!Files.exists(file)) {
                 return plan().filter(ProcessPlan::isLost).isPresent()
-                        ? new ContainerState.Lost("what it should run was lost")
+                        ? new ContainerState.Lost("its process configuration was lost")
                         : new ContainerState.Created();
             }
             Optional<ProcessIdentity> shim = shim();
@@ -112,8 +112,8 @@ record TaskDirectory(Path path) {
                 return new ContainerState.Lost("ended when the machine was restarted");
             }
             return new ContainerState.Lost(Files.exists(exitFile())
-                    ? "its exit code could not be written down"
-                    : "its shim was killed before it could write down the exit code");
+                    ? "its exit code could not be recorded"
+                    : "its shim was killed before it could record the exit code");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -76,7 +76,7 @@ final class TaskOutputs implements AutoCloseable {
                 poll(entry);
             }
         } catch (IOException | DirectoryIteratorException e) {
-            log.warn("Can't look after the output of tasks: {}", e.getMessage());
+            log.warn("Cannot maintain the output files of tasks: {}", e.getMessage());
         }
     }
 
@@ -88,7 +88,7 @@ final class TaskOutputs implements AutoCloseable {
             failing.remove(directory);
         } catch (IOException | UncheckedIOException e) {
             if (Files.exists(directory) && failing.add(directory)) {
-                log.warn("Can't look after the output of a task: {}", e.getMessage());
+                log.warn("Cannot maintain the output files of a task: {}", e.getMessage());
             }
         }
     }

@@ -18,7 +18,7 @@ public final class CloseOnFailure extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        log.debug("The connection with {} ends: {}", context.channel().remoteAddress(), cause.getMessage());
+        log.debug("Closing connection with {}: {}", context.channel().remoteAddress(), cause.getMessage());
         ProxyChannels.close(context.channel());
     }
 }

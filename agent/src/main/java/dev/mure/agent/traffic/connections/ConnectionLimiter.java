@@ -30,7 +30,7 @@ public final class ConnectionLimiter {
     public synchronized boolean tryAcquire() {
         if (openCount >= maxConnections) {
             if (!saturated) {
-                log.warn("{} connections are passed on, as many as this agent may have: more are refused", openCount);
+                log.warn("Connection limit reached: forwarding {} connections; rejecting new ones", openCount);
             }
             saturated = true;
             return false;

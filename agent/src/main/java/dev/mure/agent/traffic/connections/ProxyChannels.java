@@ -31,7 +31,7 @@ public final class ProxyChannels {
         CompletableFuture<Channel> connection = new CompletableFuture<>();
         Future<?> timer = loop.schedule(
                 () -> connection
-                        .completeExceptionally(new IOException("no answer within " + timeout.toSeconds() + " s")),
+                        .completeExceptionally(new IOException("no response within " + timeout.toSeconds() + " s")),
                 timeout.toMillis(), TimeUnit.MILLISECONDS);
         var _ = connection.whenComplete((_, _) -> timer.cancel(false));
         return connection;

@@ -77,7 +77,7 @@ final class ConnectRetry<T> {
     }
 
     private void fail() {
-        result.completeExceptionally(new IOException("no task serves"));
+        result.completeExceptionally(new IOException("no task is available"));
     }
 
     private void onAttemptFinished(Selection.Target selection, T connection, Throwable failure) {
@@ -87,7 +87,7 @@ final class ConnectRetry<T> {
             return;
         }
         if (loadBalancer.onFailed(selection)) {
-            log.info("Port {}: task {} does not take connections: {}", port, selection.target().getTaskId(),
+            log.info("Port {}: task {} does not accept connections: {}", port, selection.target().getTaskId(),
                     failure.getMessage());
         }
         tried.add(selection.target().getTaskId());

@@ -40,7 +40,7 @@ public final class LocalAddresses {
         } catch (IllegalArgumentException e) {
             return ofInterface(addressOrInterface);
         } catch (SocketException e) {
-            log.debug("{} can't be looked up", addressOrInterface, e);
+            log.debug("Cannot look up {}", addressOrInterface, e);
             return List.of();
         }
     }
@@ -53,7 +53,7 @@ public final class LocalAddresses {
                     .filter(address -> !isIpv6LinkLocal(address))
                     .toList();
         } catch (SocketException e) {
-            log.debug("Interfaces can't be looked up", e);
+            log.debug("Cannot list network interfaces", e);
             return List.of();
         }
     }
@@ -71,7 +71,7 @@ public final class LocalAddresses {
             NetworkInterface networkInterface = NetworkInterface.getByName(name);
             return networkInterface == null ? List.of() : networkInterface.inetAddresses().toList();
         } catch (SocketException e) {
-            log.debug("{} can't be looked up", name, e);
+            log.debug("Cannot look up {}", name, e);
             return List.of();
         }
     }

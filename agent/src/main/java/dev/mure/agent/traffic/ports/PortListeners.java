@@ -138,7 +138,7 @@ public final class PortListeners implements AutoCloseable {
         if (bound.isSuccess()) {
             listeners.put(binding, bound.channel());
             if (failures.remove(binding) != null) {
-                log.info("Port {} is free now and answers here too", binding);
+                log.info("Port {} is free now; listening on this node", binding);
             }
         } else {
             Failure previous = failures.get(binding);
@@ -147,7 +147,7 @@ public final class PortListeners implements AutoCloseable {
                     : new Failure(previous == null ? 1 : previous.attempts + 1, cause(binding, bound.cause()));
             failures.put(binding, current);
             if (previous == null) {
-                log.warn("Port {} does not answer on this node, trying on: {}", binding, current.cause.reason());
+                log.warn("Cannot listen on port {}; retrying: {}", binding, current.cause.reason());
             }
         }
     }

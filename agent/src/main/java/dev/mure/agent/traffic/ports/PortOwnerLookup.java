@@ -80,7 +80,7 @@ final class PortOwnerLookup {
                     .filter(socket -> socket[LOCAL_ADDRESS].endsWith(portSuffix) && !socket[INODE].equals(NO_INODE))
                     .toList();
         } catch (IOException e) {
-            log.debug("The machine's sockets can't be read", e);
+            log.debug("Cannot read the host's sockets", e);
             return List.of();
         }
     }
@@ -94,7 +94,7 @@ final class PortOwnerLookup {
                 }
             }
         } catch (IOException e) {
-            log.debug("A process has ended", e);
+            log.debug("Process exited during the lookup", e);
         }
         return Optional.empty();
     }
@@ -107,7 +107,7 @@ final class PortOwnerLookup {
                 }
             }
         } catch (IOException e) {
-            log.trace("It is another user's, or has ended", e);
+            log.trace("Process belongs to another user or has exited", e);
         }
         return false;
     }

@@ -151,7 +151,7 @@ public final class LocalTaskDialer {
         try {
             return Optional.of(lookUp(new Endpoint(container.get(), port.getProtocol(), port.getTargetPort())));
         } catch (IOException | ContainerRuntimeException e) {
-            log.debug("No way to task {}", taskId, e);
+            log.debug("No route to task {}", taskId, e);
             return Optional.empty();
         }
     }
@@ -163,7 +163,7 @@ public final class LocalTaskDialer {
             address = endpoints.resolve(endpoint.container, endpoint.protocol, endpoint.port)
                     .orElseThrow(() -> new IOException("task " + endpoint.container.taskId()
                             + " can't be reached at port " + endpoint.port
-                            + ": it was started before that port was published, or its network is out of reach"));
+                            + ": it was started before that port was published, or its network is unreachable"));
             if (addressCache.size() >= MAX_CACHE_SIZE) {
                 addressCache.clear(); // Most entries are for exited tasks.
             }

@@ -50,7 +50,7 @@ public final class MeshDialer {
     public CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port) {
         Optional<MeshPath> path = findPath(target, port);
         if (path.isEmpty()) {
-            return CompletableFuture.failedFuture(new IOException("no way past its agent"));
+            return CompletableFuture.failedFuture(new IOException("no direct route to the task"));
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
         // Bind to this node's mesh address: if the mesh is down the bind fails, so that nothing is sent unencrypted.

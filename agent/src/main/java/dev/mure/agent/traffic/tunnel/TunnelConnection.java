@@ -51,7 +51,7 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
             pendingRequest = Optional.of(response);
             var _ = channel.writeAndFlush(request);
         } else {
-            response.completeExceptionally(new IOException("its agent has ended the connection"));
+            response.completeExceptionally(new IOException("its agent has closed the connection"));
         }
         return response;
     }
@@ -103,7 +103,7 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         pendingRequest
-                .ifPresent(pending -> pending.completeExceptionally(new IOException("its agent ended the connection")));
+                .ifPresent(pending -> pending.completeExceptionally(new IOException("its agent closed the connection")));
         context.fireChannelInactive();
     }
 }

@@ -102,7 +102,7 @@ public final class TunnelListeners implements AutoCloseable {
                 localHosts.add(LocalAddress.towards(NodeAddress.parse(manager)
                         .orElseThrow(() -> new IOException("it is not HOST:PORT"))));
             } catch (IOException e) {
-                log.debug("No way to {}: {}", manager, e.getMessage());
+                log.debug("No route to {}: {}", manager, e.getMessage());
             }
         }
         return TunnelAddress.choose(localHosts, currentAddress.map(TunnelAddress::advertisedHost),
@@ -117,11 +117,11 @@ public final class TunnelListeners implements AutoCloseable {
             port = ((InetSocketAddress) channel.localAddress()).getPort();
             address = desired.advertisedAddress(port);
             lastError = "";
-            log.info("Other agents find this one at {}", address);
+            log.info("Advertising tunnel address {} to other agents", address);
         } catch (IOException e) {
             String error = String.valueOf(e.getMessage());
             if (!error.equals(lastError)) {
-                log.warn("Other agents can't pass on connections to tasks of this node, trying on: {}: {}",
+                log.warn("Cannot listen for connections forwarded by other agents; retrying: {}: {}",
                         new NodeAddress(desired.host(), desired.port()), error);
             }
             lastError = error;

@@ -49,7 +49,7 @@ public final class TunnelTls {
             return NodeIdentity.of((X509Certificate) channel.pipeline().get(SslHandler.class).engine().getSession()
                     .getPeerCertificates()[0]).nodeId();
         } catch (CertificateException | SSLPeerUnverifiedException e) {
-            throw new IllegalStateException("nobody is let in without one", e);
+            throw new IllegalStateException("an authenticated peer always has a node certificate", e);
         }
     }
 }

@@ -64,8 +64,8 @@ class ContainerInspectionTest {
     @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
             137 | true  | out of memory
             137 | false | -
-            5   | true  | one of its processes was killed for want of memory
-            0   | true  | one of its processes was killed for want of memory
+            5   | true  | one of its processes was killed for lack of memory
+            0   | true  | one of its processes was killed for lack of memory
             5   | false | -
             """)
     void memoryIsTheCauseOnlyIfTheProgramItselfWasKilledForIt(int code, boolean killed, @Nullable String cause)

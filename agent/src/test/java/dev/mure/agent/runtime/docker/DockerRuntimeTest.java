@@ -227,7 +227,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
             Future<ContainerState> end = threads.submit(() -> runtime.await(container));
             connection.run("restart", SOON, docker -> docker.restartContainerCmd(container.id()).exec());
             assertThat(end).succeedsWithin(SOON)
-                    .isEqualTo(new ContainerState.Lost("somebody else stopped its container"));
+                    .isEqualTo(new ContainerState.Lost("its container was stopped outside Mure"));
         }
     }
 
@@ -352,7 +352,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     @ParameterizedTest(name = "{1}")
     @CsvSource(delimiter = '|', textBlock = """
             x=aaaaaaaa; while :; do x=$x$x; done           | 137 | out of memory
-            (x=aaaaaaaa; while :; do x=$x$x; done); exit 5 | 5   | one of its processes was killed for want of memory
+            (x=aaaaaaaa; while :; do x=$x$x; done); exit 5 | 5   | one of its processes was killed for lack of memory
             """)
     void whatIsKilledForItsMemorySaysSo(String script, int code, String cause) throws Exception {
         ContainerRequest request = withTask(

@@ -22,7 +22,7 @@ class EndOfContainerTest {
     @ParameterizedTest(name = "signal {0}, ended {1}, engine since {2}: {3}")
     @CsvSource(delimiter = '|', textBlock = """
             false | 2026-01-01T10:00:00Z | 2026-01-01T09:00:00Z | Exited[code=0, cause=]
-            true  | 2026-01-01T10:00:00Z | 2026-01-01T09:00:00Z | Lost[reason=somebody else stopped its container]
+            true  | 2026-01-01T10:00:00Z | 2026-01-01T09:00:00Z | Lost[reason=its container was stopped outside Mure]
             false | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=ended when the container engine was restarted]
             true  | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=ended when the container engine was restarted]
             """)

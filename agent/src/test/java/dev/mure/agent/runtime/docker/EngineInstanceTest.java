@@ -10,11 +10,11 @@ class EngineInstanceTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # container ended    | engine since         | now                  | ended with the run before
+            # container exited   | engine started       | now                  | exited with the previous engine instance
             2026-01-01T10:00:00Z, 2026-01-01T10:00:05Z, 2026-01-01T10:01:00Z, true
             0001-01-01T00:00:00Z, 2026-01-01T10:00:05Z, 2026-01-01T10:01:00Z, true
             2026-01-01T10:00:30Z, 2026-01-01T10:00:05Z, 2026-01-01T10:01:00Z, false
-            # The clock was an hour ahead when the machine was started.
+            # The clock was an hour ahead when the host booted.
             2026-01-01T10:00:30Z, 2026-01-01T11:00:05Z, 2026-01-01T10:01:00Z, false
             """)
     void whatEndedBeforeTheEngineBeganEndedWithTheRunBefore(Instant end, Instant since, Instant now, boolean before) {

@@ -64,8 +64,8 @@ class MirroredImagesTest {
     /** Engines before 25 ask a mirror alone which image a tag means, and pull from elsewhere what it lacks. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            1.41 | "http://127.0.0.1:1/" | web:1             | INFRASTRUCTURE | the mirror of a container engine
-            1.43 | "http://127.0.0.1:1/" | team/web:1        | INFRASTRUCTURE | the mirror of a container engine
+            1.41 | "http://127.0.0.1:1/" | web:1             | INFRASTRUCTURE | the container engine queries only its mirror
+            1.43 | "http://127.0.0.1:1/" | team/web:1        | INFRASTRUCTURE | the container engine queries only its mirror
             1.43 | ``                    | web:1             | IMAGE          | No such image: web:1
             1.43 | "http://127.0.0.1:1/" | 127.0.0.1:1/web:1 | IMAGE          | No such image: 127.0.0.1:1/web:1
             1.44 | "http://127.0.0.1:1/" | web:1             | IMAGE          | No such image: web:1

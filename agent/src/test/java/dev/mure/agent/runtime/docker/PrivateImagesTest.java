@@ -129,14 +129,14 @@ class PrivateImagesTest {
     void saysWhereALoginIsMissing(@TempDir Path broken) throws Exception {
         push("first");
         String hint = "run 'docker login " + registry.name() + "', then 'mure service update --with-registry-auth'";
-        assertFails(runtime, Optional.empty(), "no login for registry " + registry.name() + ", which wants one for "
+        assertFails(runtime, Optional.empty(), "no login for registry " + registry.name() + ", which requires one for "
                 + repository + ":1: " + hint);
         Files.writeString(broken.resolve("config.json"), "{");
         try (DockerRuntime own =
                 new DockerRuntime(engine.address(), DockerLogins.of(Map.of("DOCKER_CONFIG", broken.toString())),
                         DockerFiles.NONE,
                         PulledImages.inMemory())) {
-            assertFails(own, Optional.empty(), hint + " (" + broken.resolve("config.json") + ": it is not JSON");
+            assertFails(own, Optional.empty(), hint + " (" + broken.resolve("config.json") + ": it is not a valid Docker config file");
         }
     }
 
@@ -322,7 +322,7 @@ class PrivateImagesTest {
             String image = "127.0.0.1:" + silent.getLocalPort() + "/team/web:1";
             assertThatExceptionOfType(ContainerRuntimeException.class)
                     .isThrownBy(() -> runtime.resolveDigest(image, Optional.empty(), Duration.ofMillis(200)))
-                    .withMessageContaining("the registry of " + image + ": no answer within")
+                    .withMessageContaining("the registry of " + image + ": no response within")
                     .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE);
         }
     }

@@ -15,7 +15,7 @@ class HealthCheckStateTest {
 
     @ParameterizedTest(name = "checks at {0}: {1}")
     @CsvSource(textBlock = """
-            # checks (age: + success, - failure) | health  | pause
+            # checks (age: + success, - failure) | health  | delay until the next check
             '',                             starting,  2
             2+,                             healthy,   10
             # Failures in the start period don't count, those after it do.
@@ -24,10 +24,10 @@ class HealthCheckStateTest {
             2- 4- 6- 8- 40- 50- 60-,        unhealthy, 10
             30- 40- 50-,                    unhealthy, 10
             29- 40- 50-,                    starting,  10
-            # With the first success the start is over.
+            # The first success ends the start period.
             2+ 4- 6- 8-,                    unhealthy, 10
             2+ 4- 6-,                       healthy,   10
-            # Only failures in a row count.
+            # Only consecutive failures count.
             40- 50- 60+ 70- 80-,            healthy,   10
             40- 50- 60+ 70- 80- 90-,        unhealthy, 10
             40- 50- 60- 70+,                healthy,   10

@@ -248,7 +248,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         ContainerRef container = start("exit 0");
         runtime.await(container);
         Files.write(file(container, "exit"), new byte[0]);
-        assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("its exit code could not be written down"));
+        assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("its exit code could not be recorded"));
         Files.writeString(file(container, "identity"), "7 1 another-boot\n");
         assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("ended when the machine was restarted"));
     }
@@ -257,7 +257,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     void aPreparedTaskWithoutItsPlanIsLost() throws Exception {
         ContainerRef container = prepare(UNTIL_TOLD).container();
         Files.write(file(container, "plan.json"), new byte[0]);
-        assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("what it should run was lost"));
+        assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("its process configuration was lost"));
     }
 
     @Test

@@ -84,7 +84,7 @@ class ProcessSecretsTest {
                 Arguments.of(
                         List.of(SampleFiles.secret("db", "db", "0", 0400, "x"), SampleFiles.config("db", "db", "x")),
                         "config db: another file is called db"),
-                Arguments.of(List.of(SampleFiles.variable("db", "DB", "a\0b")), "secret db is no text"));
+                Arguments.of(List.of(SampleFiles.variable("db", "DB", "a\0b")), "secret db is not text"));
     }
 
     @ParameterizedTest

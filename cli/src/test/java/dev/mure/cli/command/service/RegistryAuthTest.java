@@ -111,7 +111,7 @@ class RegistryAuthTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             {}  | no login for registry 127.0.0.1:5000: run 'docker login 127.0.0.1:5000' first; nothing was changed
-            {   | config.json: it is not JSON as Docker writes it
+            {   | config.json: it is not a valid Docker config file
             {"credsStore": "gone"} | the credential helper docker-credential-gone is not installed: install it
             """)
     void saysInOneLineWhatIsMissing(String config, String expected) throws IOException {

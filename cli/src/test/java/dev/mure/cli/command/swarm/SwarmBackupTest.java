@@ -112,7 +112,7 @@ class SwarmBackupTest extends TestWithManager {
         assertThat(mure("swarm", "backup", "--passphrase", "--passphrase-file", "x", file).exitCode())
                 .isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(mure("swarm", "backup", "--passphrase", file).err()).isEqualTo(
-                "mure: --passphrase asks on a terminal, and there is none: use --passphrase-file\n");
+                "mure: --passphrase needs a terminal, and there is none: use --passphrase-file\n");
         assertThat(manager.requests()).isEmpty();
     }
 

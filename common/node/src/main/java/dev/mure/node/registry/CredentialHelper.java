@@ -80,7 +80,7 @@ final class CredentialHelper {
             }
             throw failure("it says: " + output.strip().lines().findFirst().orElse("nothing"));
         } catch (TimeoutException e) {
-            throw failure("no answer within " + timeout.toSeconds() + " s");
+            throw failure("no response within " + timeout.toSeconds() + " s");
         } catch (ExecutionException e) {
             throw failure(String.valueOf(e.getCause()));
         } finally {
@@ -111,7 +111,7 @@ final class CredentialHelper {
             }
         } catch (IOException | IllegalStateException e) {
             // Omit the cause, because it may quote the response.
-            throw failure("its answer is not JSON");
+            throw failure("its response is not JSON");
         }
         String username = fields.getOrDefault("Username", "");
         String secret = fields.getOrDefault("Secret", "");

@@ -71,7 +71,7 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
             in.endObject();
         } catch (MalformedJsonException | EOFException | IllegalStateException e) {
             // Replace the library's message, which starts with the expected token and ends with a link.
-            throw new IOException("it is not JSON as Docker writes it: mend it, or log in anew", e);
+            throw new IOException("it is not a valid Docker config file: fix it, or log in again", e);
         }
         return new DockerConfig(Map.copyOf(auths), store, Map.copyOf(helpers));
     }
@@ -127,6 +127,6 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
     /** Returns the error for an invalid login. It has no cause, because the cause would quote the credentials. */
     private static IOException invalidAuth(String registry) {
         return new IOException(
-                "\"auth\" of " + registry + " is no login: run '" + RegistryName.loginCommand(registry) + "' again");
+                "\"auth\" of " + registry + " is not a valid login: run '" + RegistryName.loginCommand(registry) + "' again");
     }
 }

@@ -108,7 +108,7 @@ public final class DockerLogins {
         return CredentialHelper.find(name, helperEnvironment, helperTimeout)
                 .orElseThrow(
                         () -> new IOException(file + ": the credential helper " + CredentialHelper.executableName(name)
-                                + " is not installed: install it, or take its name out and run '"
+                                + " is not installed: install it, or remove its entry and run '"
                                 + RegistryName.loginCommand(registry) + "'"));
     }
 

@@ -118,7 +118,7 @@ final class ActionParser {
         if (first == '(') {
             position++;
             if (++depth > MAX_DEPTH) {
-                throw new IllegalArgumentException("too many parentheses in each other");
+                throw new IllegalArgumentException("too many nested parentheses");
             }
             Expression inner = parsePipeline();
             depth--;
@@ -193,7 +193,7 @@ final class ActionParser {
         }
         try {
             if (token.indexOf('e') >= 0 || token.indexOf('E') >= 0) {
-                throw new NumberFormatException("an exponent could make it endless");
+                throw new NumberFormatException("an exponent could make the number arbitrarily long");
             }
             BigDecimal number = new BigDecimal(token);
             return new Expression.Literal(token.indexOf('.') < 0 ? (Object) number.longValueExact() : number);

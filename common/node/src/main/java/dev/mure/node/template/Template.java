@@ -175,7 +175,7 @@ public final class Template {
         String first = action.parseAssignmentTarget();
         String second = action.consume(",") ? action.parseAssignmentTarget() : "";
         if (!first.isEmpty() && !action.consume(":=")) {
-            throw new IllegalArgumentException("after the variables of 'range' comes :=");
+            throw new IllegalArgumentException("expected := after the variables of 'range'");
         }
         Expression collection = action.parseRemainder();
         List<TemplateNode> body = parseBodyWithNewDot("range");
@@ -202,7 +202,7 @@ public final class Template {
 
     private List<TemplateNode> parseBody(String keyword) {
         if (++depth > MAX_DEPTH) {
-            throw new IllegalArgumentException("too many blocks in each other");
+            throw new IllegalArgumentException("too many nested blocks");
         }
         List<TemplateNode> inner = parseBlock();
         depth--;

@@ -91,7 +91,7 @@ interface TemplateNode {
                     write(scope, item.getKey(), item.getValue(), out);
                 }
             } else {
-                throw new IllegalArgumentException("'range' can't go over " + TemplateValues.format(value));
+                throw new IllegalArgumentException("'range' can't iterate over " + TemplateValues.format(value));
             }
         }
 

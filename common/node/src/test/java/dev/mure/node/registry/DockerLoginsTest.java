@@ -99,8 +99,8 @@ class DockerLoginsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            {'auths': | it is not JSON as Docker writes it
-            []        | it is not JSON as Docker writes it
+            {'auths': | it is not a valid Docker config file
+            []        | it is not a valid Docker config file
             {'auths': {'127.0.0.1:5000': {'auth': '*secret*'}}} | run 'docker login 127.0.0.1:5000' again
             {'auths': {'127.0.0.1:5000': {'auth': 'c2VjcmV0'}}} | run 'docker login 127.0.0.1:5000' again
             {'credsStore': 'gone'} | docker-credential-gone is not installed: install it
@@ -143,7 +143,7 @@ class DockerLoginsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             echo locked; exit 1 | docker-credential-all failed: it says: locked
-            echo secret         | docker-credential-all failed: its answer is not JSON
+            echo secret         | docker-credential-all failed: its response is not JSON
             """)
     void saysWhichHelperFailed(String script, String expected) throws Exception {
         helper("all", script);
@@ -172,7 +172,7 @@ class DockerLoginsTest {
         DockerLogins broken = with("{", Duration.ofSeconds(30));
         assertThat(broken.find("127.0.0.1:5001")).contains(ME);
         assertThatIOException().isThrownBy(() -> broken.find("127.0.0.1:5002"))
-                .withMessageStartingWith("$DOCKER_AUTH_CONFIG: it is not JSON");
+                .withMessageStartingWith("$DOCKER_AUTH_CONFIG: it is not a valid Docker config file");
     }
 
     /** They keep their data in the user's home and start other programs, and a service manager gives neither. */
@@ -192,7 +192,7 @@ class DockerLoginsTest {
         save("{'credsStore': 'all'}");
         DockerLogins impatient = with("", Duration.ofMillis(50));
         assertThatIOException().isThrownBy(() -> impatient.find(HOST))
-                .withMessageContaining("docker-credential-all failed: no answer within");
+                .withMessageContaining("docker-credential-all failed: no response within");
     }
 
     @Test

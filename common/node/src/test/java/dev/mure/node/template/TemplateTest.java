@@ -79,7 +79,7 @@ class TemplateTest {
         "{{json .Spec.Delya}}|no field .Delya (there are: .Delay)",
         "{{.Name.Leader}}|no field .Leader in \"redis\"",
         "{{if eq .Name 3}}x{{end}}|'eq' can't compare redis with 3",
-        "{{range .Name}}x{{end}}|'range' can't go over redis",
+        "{{range .Name}}x{{end}}|'range' can't iterate over redis",
         "{{$x}}|no variable $x"
     })
     void refusesWhatTheDataDoesNotHave(String template, String message) {

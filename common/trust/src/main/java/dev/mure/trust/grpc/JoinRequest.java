@@ -66,9 +66,8 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
         while (lock.isEmpty()) {
             if (deadline.isExpired()) {
                 throw new EnrolmentRejectedException(
-                        "another process on " + directory.path() + " has been asking for this"
-                                + " node's certificate for " + timeout.toSeconds()
-                                + " s: stop it, or wait until it is through");
+                        "another process on " + directory.path() + " has been requesting this node's certificate for " + timeout.toSeconds()
+                                + " s: stop it, or wait until it finishes");
             }
             Thread.sleep(RETRY_DELAY);
             lock = directory.lock("certificates");
@@ -88,7 +87,7 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
                 return enrollWithRetries(stored, unusable, new CertificateEnroller(file), deadline, timeout);
             } catch (EnrolmentRejectedException e) {
                 if (usable.isPresent()) {
-                    log.warn("The join token is of no use, going on with the certificate that is there: {}",
+                    log.warn("Join token unusable; continuing with the existing certificate: {}",
                             e.getMessage());
                     return usable.get();
                 }
@@ -110,10 +109,10 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
             CertificateEnroller enroller,
             Deadline deadline, Duration timeout)
             throws EnrolmentRejectedException, IOException, InterruptedException {
-        unusable.ifPresent(credentials -> log.info("{}; asking for another one with the join token",
+        unusable.ifPresent(credentials -> log.info("{}; requesting a new one with the join token",
                 credentials.isValidAt(Instant.now())
-                        ? "The certificate is of another root than the join token"
-                        : "The certificate is good from " + credentials.formatValidity()));
+                        ? "The certificate's root does not match the join token"
+                        : "The certificate is only valid from " + credentials.formatValidity()));
         SslContext tls = stored.filter(_ -> unusable.isEmpty())
                 .map(credentials -> GrpcTls.client(new NodeTls(credentials)))
                 .orElseGet(() -> GrpcTls.joiningClient(token));
@@ -130,11 +129,11 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
                 }
             }
             if (deadline.isExpired()) {
-                throw new EnrolmentRejectedException("gave up asking for a certificate after " + timeout.toSeconds()
+                throw new EnrolmentRejectedException("gave up requesting a certificate after " + timeout.toSeconds()
                         + " s: " + failures + "; is a manager running there?");
             }
             if (nextWarning.isExpired()) {
-                log.warn("Still asking for a certificate: {}", failures);
+                log.warn("Still requesting a certificate: {}", failures);
                 nextWarning = Deadline.after(WARNING_INTERVAL);
             }
             Thread.sleep(RETRY_DELAY);

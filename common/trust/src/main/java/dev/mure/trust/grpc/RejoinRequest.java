@@ -44,7 +44,7 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
      * @throws UnknownKeyException if the cluster has not recorded the node's key
      */
     public Credentials rejoin(Credentials stored) throws UnknownKeyException, InterruptedException {
-        log.info("The certificate is good from {}, and it is {}: asking for another one for the same key",
+        log.info("The certificate is valid from {}, but the time is {}; requesting a new one for the same key",
                 stored.formatValidity(), Instant.now());
         SslContext tls = GrpcTls.anonymousClient(new NodeTls(stored));
         Deadline nextWarning = Deadline.after(Duration.ZERO);
@@ -80,7 +80,7 @@ public record RejoinRequest(DataDirectory directory, List<String> managers) {
         try (Channel _ = lock.get().acquiredBy()) {
             CredentialFile file = new CredentialFile(directory);
             Credentials stored =
-                    file.read().orElseThrow(() -> new UnknownKeyException(file.path() + " is there no more"));
+                    file.read().orElseThrow(() -> new UnknownKeyException(file.path() + " no longer exists"));
             return Optional.of(stored.isValidAt(Instant.now())
                     ? stored
                     : new CertificateEnroller(file).reissue(stored,

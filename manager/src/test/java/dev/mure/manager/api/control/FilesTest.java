@@ -235,7 +235,7 @@ class FilesTest {
         update(CONFIG, "site", "{{.Task.ID}}");
         assertThat(container("web").getConfigs(1).getTemplateDriver()).isEqualTo("golang");
         assertThat(list(CONFIG, "site").getFirst().getTemplateDriver()).isEqualTo("golang");
-        refused(() -> update(CONFIG, "site", "{{"), Status.Code.INVALID_ARGUMENT, "config site is no valid template");
+        refused(() -> update(CONFIG, "site", "{{"), Status.Code.INVALID_ARGUMENT, "config site is not a valid template");
     }
 
     @Test
@@ -243,22 +243,22 @@ class FilesTest {
         refused(() -> template(SECRET, "db", "x", "jinja"), Status.Code.INVALID_ARGUMENT,
                 "template-driver: \"jinja\" is not known: the only one is golang");
         refused(() -> template(CONFIG, "site", "a\n{{.Slot}}", "golang"), Status.Code.INVALID_ARGUMENT,
-                "config site is no valid template: line 2: no field .Slot (there are: .Service, .Node, .Task)");
+                "config site is not a valid template: line 2: no field .Slot (there are: .Service, .Node, .Task)");
         refused(() -> template(SECRET, "db", "a\n{{planted}}", "golang"), Status.Code.INVALID_ARGUMENT,
-                "secret db is no valid template: line 2 can't be read");
+                "secret db is not a valid template: line 2 can't be read");
     }
 
     static Stream<Arguments> badReferences() {
         return Stream.of(
                 bad(spec -> spec.addSecretsBuilder().setSecretName("none"), "secret none not found"),
                 bad(spec -> spec.addConfigsBuilder().setConfigId("none"), "config none not found"),
-                bad(spec -> spec.addSecretsBuilder(), "secret: say which one, by its name"),
+                bad(spec -> spec.addSecretsBuilder(), "secret: a name is required"),
                 bad(spec -> spec.addSecrets(secret("db")).addSecrets(secret("db")),
                         "secret: target \"/run/secrets/db\" is given twice"),
                 bad(spec -> spec.addSecrets(secret("db")).addConfigs(config("/run/secrets/db")),
                         "config: target \"/run/secrets/db\" is given twice"),
                 bad(spec -> spec.addConfigs(config("a")).addConfigs(config("/a/b")),
-                        "one would have to be a directory"),
+                        "one would have to be both a directory"),
                 bad(spec -> spec.addConfigs(config("../a")), "config: target \"../a\" is not the path of a file"),
                 bad(spec -> spec.addConfigs(config("a/")), "config: target \"a/\" is not the path of a file"),
                 bad(spec -> spec.addConfigs(config("/run/secrets")), "is not the path of a file"),

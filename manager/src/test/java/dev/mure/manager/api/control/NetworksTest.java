@@ -140,9 +140,9 @@ class NetworksTest {
                 + "|network new: 10.127.255.0/24 overlaps 10.127.240.0/20, by which nodes reach each other",
         "new|127.0.0.0/24|INVALID_ARGUMENT"
                 + "|network new: 127.0.0.0/24 overlaps 127.0.0.0/8, where every machine finds itself",
-        "new|10.80.0.0/33|INVALID_ARGUMENT"
-                + "|network new: 10.80.0.0/33 is no range of addresses: write it like 10.80.0.0/16",
-        "new|10.80.0.0|INVALID_ARGUMENT|network new: 10.80.0.0 is no range of addresses: write it like 10.80.0.0/16",
+        "new|10.80.0.0/33|INVALID_ARGUMENT|network new: 10.80.0.0/33 is not an address range: write it like"
+                + " 10.80.0.0/16",
+        "new|10.80.0.0|INVALID_ARGUMENT|network new: 10.80.0.0 is not an address range: write it like 10.80.0.0/16",
         "new|10.80.0.0/27|INVALID_ARGUMENT|network new: 10.80.0.0/27 is too small: use one from /8 to /26",
         "new|10.0.0.0/7|INVALID_ARGUMENT|network new: 10.0.0.0/7 is too large: use one from /8 to /26",
         "new|fd00::/64|INVALID_ARGUMENT"
@@ -176,8 +176,8 @@ class NetworksTest {
         assertThatExceptionOfType(StatusRuntimeException.class)
                 .isThrownBy(() -> createWith("com.docker.network.driver.mtu", "1.4k"))
                 .withMessage(
-                        "INVALID_ARGUMENT: network web: option com.docker.network.driver.mtu: \"1.4k\" is no size of"
-                                + " packets: use a number from 576 to 65535");
+                        "INVALID_ARGUMENT: network web: option com.docker.network.driver.mtu: \"1.4k\" is not a"
+                + " valid packet size: use a number from 576 to 65535");
     }
 
     private void remove(String network) {

@@ -180,7 +180,7 @@ class RolloutWritesTest {
         assertRefused(() -> control(request -> request.setStep(StepRollout.newBuilder().setSlots(-1))),
                 Status.Code.INVALID_ARGUMENT, "step: 4294967295 slots are not possible");
         assertRefused(() -> control(request -> request.setSet(SetRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
-                "set: say what to change");
+                "set: specify what to change");
         assertRefused(
                 () -> control(request -> request
                         .setSet(SetRollout.newBuilder().setParallelism(Share.newBuilder().setPercent(0)))),

@@ -125,12 +125,12 @@ class ServiceNetworksTest {
         "nowhere|network nowhere not found: 'mure network ls' shows those that there are",
         "shop shop|network shop is given twice: give all its aliases at once",
         "shop id-of-shop|network shop is given twice: give all its aliases at once",
-        "shop host|network host: tasks in the network of their node are in no other one: leave the others out",
-        "host,www|network host: no names are looked up there: leave out the aliases",
+        "shop host|network host: tasks in the host network can't join other networks: leave the others out",
+        "host,www|network host: names are not resolved in that network: leave out the aliases",
         "shop,-a|network shop: alias \"-a\" is not a valid name: use letters, digits, '-' and '_',"
                 + " first and last a letter or digit",
-        "shop,tasks.a"
-                + "|network shop: alias tasks.a: names that begin with tasks. lead to single tasks: use another one",
+        "shop,tasks.a|network shop: alias tasks.a: names that begin with tasks. resolve to individual tasks: use"
+                + " another one",
         "back shop,DB|alias db would hide service db in network shop: use another name"})
     void badInputIsRefusedInOneLine(String networks, String why) throws Exception {
         create(spec("db", "shop,new"));

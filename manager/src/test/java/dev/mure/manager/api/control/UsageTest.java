@@ -139,7 +139,7 @@ class UsageTest extends KnownServices {
         odd.put("late", (_, _, _) -> {
             throw Status.DEADLINE_EXCEEDED.asException();
         });
-        odd.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is older than the question").build());
+        odd.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
         // And what it says of the tasks of another node is not believed.
         odd.put("engine", (_, _, _) -> measured("n1", "its engine hangs"));
 

@@ -348,7 +348,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
             POST | /services/create            | {"Mode":{"Both":{}}}          | 400 | invalid JSON: Mode.Both: expected Replicated, Global, ReplicatedJob, GlobalJob
             POST | /services/create            | {"UpdateConfig":{"Delay":"1s"}} | 400 | invalid JSON: UpdateConfig.Delay: expected a number
             POST | /services/create            | {"Mode":{"Replicated":{"Replicas":-1}}} | 400 | invalid JSON: Mode.Replicated.Replicas: expected a whole number from 0
-            POST | /services/create            | {"TaskTemplate":{"ContainerSpec":{"Isolation":"hyperv"}}} | 400 | for containers of Windows
+            POST | /services/create            | {"TaskTemplate":{"ContainerSpec":{"Isolation":"hyperv"}}} | 400 | for Windows containers
             POST | /services/create            | {"Name":"a b"}                | 400 | rpc error: code = InvalidArgument desc = name
             POST | /services/web/update        | {}                            | 400 | invalid service version ''
             GET  | /services?filters=%zz       |                               | 400 | {"message":

@@ -34,7 +34,7 @@ class UnlockKeyOptionTest {
     void saysWhyAFileIsNoTextWithoutRepeatingIt() {
         assertThatThrownBy(() -> in(key.format().getBytes(StandardCharsets.UTF_16LE)))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith("--unlock-key-file " + directory.resolve("key") + ": line 1 has a zero byte")
+                .hasMessageStartingWith("--unlock-key-file " + directory.resolve("key") + ": line 1 has a NUL byte")
                 .hasMessageNotContaining(key.format());
     }
 

@@ -108,7 +108,7 @@ class ExpandedSpecTest {
         ExampleTask example = ExampleTask.of(spec);
         assertThat(example.spec()).isEqualTo(spec.getTask());
         assertThat(example.unrendered()).singleElement().asString()
-                .startsWith('"' + value + "\" stays as it is written: " + reason);
+                .startsWith('"' + value + "\" is left unexpanded: " + reason);
     }
 
     @Test

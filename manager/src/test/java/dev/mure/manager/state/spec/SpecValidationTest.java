@@ -107,7 +107,7 @@ class SpecValidationTest {
                 task(task -> task.getPlacementBuilder().addConstraints("node.role=worker"),
                         "constraint: \"node.role=worker\" has neither == nor !="),
                 task(task -> task.getPlacementBuilder().addConstraints("engine.os==x"),
-                        "constraint: \"engine.os==x\" has a key that is not known"),
+                        "constraint: \"engine.os==x\" has an unknown key"),
                 task(task -> task.getPlacementBuilder()
                         .addAllConstraints(Collections.nCopies(SpecLimits.CONSTRAINTS + 1, "node.role==worker")),
                         "constraint: 101 are too many: at most 100"),
@@ -135,16 +135,16 @@ class SpecValidationTest {
                         "reserve-memory: invalid memory value 1: Must be at least 4MiB"),
                 spec("resources { limits { pids: -2 } }", "limit-pids: -2 is too few"),
                 spec("resources { reservations { pids: 1 } }", "limit-pids: processes can be limited, not reserved"),
-                spec("resources { swap_bytes: 1 }", "memory-swap: swap is counted beside a memory limit"),
+                spec("resources { swap_bytes: 1 }", "memory-swap: swap requires a memory limit"),
                 spec("resources { memory_swappiness: 101 }", "memory-swappiness: 101 is not possible"),
                 spec("resources { reservations { generic_resources { discrete_resource_spec { kind: 'a b' value: 1 } } } }",
                         "generic-resource: \"a b\" is not the name of a kind"),
                 spec("container { hosts: 'db 10.0.0.1' }", "host: \"db\" is not an IP address, nor host-gateway"),
                 spec("networks { target: 'none' } networks { target: 'shop' }",
-                        "network none: tasks without a network are in no other one"),
+                        "network none: tasks without a network can't join other networks"),
                 spec("networks { target: 'none' } ports { target_port: 80 mode: HOST }",
                         "network none: tasks without a network cannot be reached"),
-                spec("networks { target: 'bridge' aliases: 'db' }", "network bridge: no names are looked up there"),
+                spec("networks { target: 'bridge' aliases: 'db' }", "network bridge: names are not resolved in that network"),
                 spec("placement { constraints: 'node.ip==db' }", "constraint: \"node.ip==db\" has no address"),
                 spec("container { hosts: 'db' }", "host: \"db\" is not an address and a name"),
                 spec("container { dns { nameservers: 'dns.test' } }", "dns: \"dns.test\" is not an IP address"),
@@ -310,7 +310,7 @@ class SpecValidationTest {
 
     static Stream<Arguments> badSettings() {
         return Stream.of(
-                setting(changes -> changes, "set: say what to change"),
+                setting(changes -> changes, "set: specify what to change"),
                 setting(changes -> changes.setParallelism(percent(0)), "parallelism: 0% is not possible"),
                 setting(changes -> changes.setDelay(seconds(-1)), "delay: -1s cannot be negative"),
                 setting(changes -> changes.setMonitor(seconds(-1)), "monitor: -1s cannot be negative"),

@@ -109,7 +109,7 @@ public final class ContainerStats {
             }
             long usage = number(stats, "memory_stats", "usage").orElseThrow(() -> new ContainerRuntimeException(
                     ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "its container engine has no control group for memory: see the warnings of 'docker info'"));
+                    "its container engine has no memory cgroup: see the warnings of 'docker info'"));
             // cgroup v1 has both fields, and the second excludes child cgroups.
             long inactiveFile = number(stats, "memory_stats", "stats", "total_inactive_file")
                     .or(() -> number(stats, "memory_stats", "stats", "inactive_file"))
@@ -119,7 +119,7 @@ public final class ContainerStats {
                     Duration.between(Instant.EPOCH, readAt)));
         } catch (JsonParseException | DateTimeParseException | NumberFormatException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                    "the figures of its container engine can't be read", e);
+                    "the stats of its container engine can't be read", e);
         }
     }
 

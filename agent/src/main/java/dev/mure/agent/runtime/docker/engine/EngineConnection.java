@@ -249,7 +249,7 @@ public final class EngineConnection implements AutoCloseable {
                 return new EngineApiException(status, object.get("message").getAsString().strip());
             }
         } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
-            log.debug("Not an engine's error: {}", json, e);
+            log.debug("Cannot parse the engine's error response: {}", json, e);
         }
         return new EngineApiException(status, json.isEmpty() ? "HTTP status " + status : json);
     }

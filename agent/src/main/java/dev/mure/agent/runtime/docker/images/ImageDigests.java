@@ -107,7 +107,7 @@ public final class ImageDigests {
             ContainerRuntimeException failure = access.toException(e.reason());
             if (queriesMirrorsOnly(access)) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                        "the mirror of a container engine that looks no further says: " + failure.reason(), e);
+                        "the container engine queries only its mirror, which reports: " + failure.reason(), e);
             }
             throw access.maySucceedElsewhere(e.reason())
                     ? new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, failure.reason(), e)
@@ -203,7 +203,7 @@ public final class ImageDigests {
     private String digest(ImageName image, JsonObject result) throws IOException {
         String digest = ImageJson.string(ImageJson.object(result, "Descriptor"), "digest");
         if (digest.isEmpty()) {
-            throw new IOException("the engine tells no digest");
+            throw new IOException("the engine returned no digest");
         }
         platforms.put(image.pinnedTo(digest), ImageJson.platforms(ImageJson.objects(result, "Platforms")));
         return digest;

@@ -34,9 +34,9 @@ public final class ImageJson {
                 return object;
             }
         } catch (JsonParseException e) {
-            throw new IOException("the answer is not JSON: " + e.getMessage(), e);
+            throw new IOException("the response is not JSON: " + e.getMessage(), e);
         }
-        throw new IOException("the answer is not a JSON object");
+        throw new IOException("the response is not a JSON object");
     }
 
     /** Parses an image config, or the engine's inspect response for the image. */

@@ -136,7 +136,7 @@ public final class ImagePuller {
                 try {
                     return pull.get(waitNanos, TimeUnit.NANOSECONDS);
                 } catch (TimeoutException e) {
-                    log.debug("Looking how far the pull of {} is", image.reference());
+                    log.debug("Checking pull progress of {}", image.reference());
                 }
             }
         } catch (ExecutionException e) {
@@ -184,7 +184,7 @@ public final class ImagePuller {
                 }
             }
         } catch (JsonParseException e) {
-            throw new IOException("the engine's answer is not JSON: " + e.getMessage(), e);
+            throw new IOException("the engine's response is not JSON: " + e.getMessage(), e);
         }
         return error;
     }

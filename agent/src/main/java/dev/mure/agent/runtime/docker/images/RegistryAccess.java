@@ -119,7 +119,7 @@ public record RegistryAccess(ImageName image, Optional<StoredLogin> login, boole
         String advice =
                 "'" + RegistryName.loginCommand(registry()) + "', then 'mure service update --with-registry-auth'";
         if (login.isEmpty() && needsLogin && !denied) {
-            return "no login for registry " + registry() + ", which wants one for " + image.reference() + ": run "
+            return "no login for registry " + registry() + ", which requires one for " + image.reference() + ": run "
                     + advice
                     + (loginError.isEmpty() ? "" : " (" + loginError + ")");
         }

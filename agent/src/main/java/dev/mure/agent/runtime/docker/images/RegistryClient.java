@@ -114,7 +114,7 @@ final class RegistryClient {
         }
         byte[] body = bodyOf(response);
         if (!digest.equals("sha256:" + sha256(body))) {
-            throw new IOException("the content of " + digest + " has another digest");
+            throw new IOException("the content of " + digest + " does not match its digest");
         }
         return ImageJson.parse(body);
     }
@@ -182,7 +182,7 @@ final class RegistryClient {
 
     private static byte[] bodyOf(Response response) throws IOException {
         if (response.status != HttpURLConnection.HTTP_OK) {
-            throw new IOException("the registry answers with status " + response.status);
+            throw new IOException("the registry returned status " + response.status);
         }
         return response.body.toByteArray();
     }

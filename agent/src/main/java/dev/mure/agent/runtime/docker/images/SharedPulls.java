@@ -22,7 +22,7 @@ public final class SharedPulls {
 
     private static final Logger log = LoggerFactory.getLogger(SharedPulls.class);
 
-    private static final String RETRY_NOTICE = "; it is asked again within a minute";
+    private static final String RETRY_NOTICE = "; retrying within a minute";
 
     /**
      * The backoff for an unavailable registry.

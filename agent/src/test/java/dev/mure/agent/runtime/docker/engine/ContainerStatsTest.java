@@ -47,7 +47,7 @@ class ContainerStatsTest {
 
     @Test
     void memoryThatIsNotCountedIsNotZero() {
-        assertThatThrownBy(() -> ContainerStats.parse(stats("{}"))).hasMessageContaining("no control group for memory");
+        assertThatThrownBy(() -> ContainerStats.parse(stats("{}"))).hasMessageContaining("no memory cgroup");
     }
 
     @ParameterizedTest
@@ -55,7 +55,7 @@ class ContainerStatsTest {
         "{\"read\": \"2026-01-01T00:00:00Z\", \"memory_stats\": {\"usage\": \"much\"}}"})
     void nonsenseIsOneLine(String answer) {
         assertThatThrownBy(() -> ContainerStats.parse(answer))
-                .hasMessage("the figures of its container engine can't be read");
+                .hasMessage("the stats of its container engine can't be read");
     }
 
     @Test

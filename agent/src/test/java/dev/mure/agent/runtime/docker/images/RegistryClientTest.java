@@ -83,7 +83,7 @@ class RegistryClientTest {
     void rejectsContentWithAnotherDigest() {
         blob = CONFIG.replace("/data", "/other");
         assertThatIOException().isThrownBy(() -> details(new StoredLogin("me", "secret", "")))
-                .withMessageContaining("has another digest");
+                .withMessageContaining("does not match its digest");
     }
 
     @Test

@@ -86,7 +86,7 @@ class SharedPullsTest {
         answers.release(3);
         List<Future<?>> waiting = List.of(task(pulls, "ann"), task(pulls, "ann"));
         await().atMost(SOON).until(() -> asked.get() == 4);
-        assertThat(told).contains("registry r is busy; it is asked again within a minute");
+        assertThat(told).contains("registry r is busy; retrying within a minute");
         answer.set(Optional.empty());
         answers.release();
         assertThat(waiting).allSatisfy(task -> assertThat(task).succeedsWithin(SOON));
@@ -99,10 +99,10 @@ class SharedPullsTest {
         answer.set(Optional.of(busy));
         answers.release();
         Future<?> first = task(pulls, "ann");
-        await().atMost(SOON).until(() -> told.contains("registry r is busy; it is asked again within a minute"));
+        await().atMost(SOON).until(() -> told.contains("registry r is busy; retrying within a minute"));
         told.clear();
         Future<?> second = task(pulls, "ann");
-        await().atMost(SOON).until(() -> told.contains("registry r is busy; it is asked again within a minute"));
+        await().atMost(SOON).until(() -> told.contains("registry r is busy; retrying within a minute"));
         assertThat(asked).hasValue(1);
         answer.set(Optional.empty());
         answers.release();

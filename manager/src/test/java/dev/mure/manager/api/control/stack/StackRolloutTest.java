@@ -245,7 +245,7 @@ class StackRolloutTest {
         assertThatThrownBy(shop.service("db", "db:1", port(80)).service("web", "web:1", port(80), "db")::deploy)
                 .hasMessageStartingWith("service shop_web: publish: port 80 is already in use by service shop_db");
         assertThatThrownBy(shop.service("web", "w".repeat(SpecLimits.STACK_BYTES))::deploy)
-                .hasMessageContaining("make several stacks of it");
+                .hasMessageContaining("split it into several stacks");
         assertThat(shop.state().services()).isEmpty();
     }
 

@@ -8,8 +8,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "No manager of {{ $labels.cluster }} is seen to be ready"
-          description: "Containers run on, but nothing is changed or replaced. 'mure swarm status' says who is missing."
+          summary: "No manager of {{ $labels.cluster }} reports ready"
+          description: "Containers keep running, but changes fail and tasks are not replaced. 'mure swarm status' shows which managers are missing."
 
       - alert: MureManagerMissing
         expr: 0 < mure_raft_voters_answering < mure_raft_voters
@@ -17,8 +17,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "A manager of {{ $labels.cluster }} does not answer the leader"
-          description: "The next loss may stop the cluster. 'mure swarm status' says which one it is."
+          summary: "A manager of {{ $labels.cluster }} is not responding to the leader"
+          description: "Losing another manager may cost the quorum. 'mure swarm status' shows which one is missing."
 
       - alert: MureManagerNotScraped
         expr: up{job="mure"} == 0
@@ -26,8 +26,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Manager {{ $labels.instance }} gives no metrics"
-          description: "It is down or locked, or the certificate of Prometheus is no good any more."
+          summary: "Manager {{ $labels.instance }} can't be scraped"
+          description: "The manager is down or locked, or Prometheus' client certificate is no longer valid."
 
       - alert: MureManagerLags
         expr: mure_raft_apply_lag_entries > 1000
@@ -35,8 +35,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Manager {{ $labels.instance }} does not keep up"
-          description: "Look at its processors and its memory."
+          summary: "Manager {{ $labels.instance }} is falling behind in applying the Raft log"
+          description: "Check its CPU and memory usage."
 
       - alert: MureLeaderChangesOften
         expr: max by (cluster) (increase(mure_raft_leader_changes_total[10m])) > 3
@@ -44,8 +44,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The leader of {{ $labels.cluster }} changes again and again"
-          description: "Unless managers are being restarted, a disk, network or processor stalls."
+          summary: "The leader of {{ $labels.cluster }} changes frequently"
+          description: "Unless managers are being restarted, check for disk, network or CPU stalls."
 
       - alert: MureDiskSlow
         expr: mure_raft_log_sync_seconds{quantile="0.99"} > 0.1
@@ -54,7 +54,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk of manager {{ $labels.instance }} is slow"
-          description: "Leaders fall when a write takes as long as the election timeout."
+          description: "A leader loses leadership when a write takes as long as the election timeout."
 
       - alert: MureNodeDown
         expr: max by (cluster) (mure_nodes{state="down"} and on (cluster, instance) mure_ready == 1) > 0
@@ -63,7 +63,7 @@ groups:
           severity: warning
         annotations:
           summary: "Nodes of {{ $labels.cluster }} are down"
-          description: "'mure node ls' says which."
+          description: "'mure node ls' shows which."
 
       - alert: MureServiceLacksTasks
         expr: max by (cluster, service) ((mure_service_desired_tasks - mure_service_running_tasks) and on (cluster, instance) mure_ready == 1) > 0
@@ -72,7 +72,7 @@ groups:
           severity: warning
         annotations:
           summary: "Service {{ $labels.service }} has {{ $value }} fewer tasks than it should"
-          description: "'mure explain {{ $labels.service }}' says why."
+          description: "'mure explain {{ $labels.service }}' shows the cause."
 
       - alert: MureServiceDown
         expr: max by (cluster, service) ((mure_service_desired_tasks > 0 unless mure_service_running_tasks > 0) and on (cluster, instance) mure_ready == 1)
@@ -81,7 +81,7 @@ groups:
           severity: critical
         annotations:
           summary: "Service {{ $labels.service }} has no running task"
-          description: "'mure explain {{ $labels.service }}' says why."
+          description: "'mure explain {{ $labels.service }}' shows the cause."
 
       - alert: MureTasksWithoutNode
         expr: max by (cluster) (mure_tasks{state="pending"} and on (cluster, instance) mure_ready == 1) > 0
@@ -89,8 +89,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Tasks of {{ $labels.cluster }} find no node"
-          description: "'mure explain' says why."
+          summary: "Tasks of {{ $labels.cluster }} can't be scheduled"
+          description: "'mure explain' shows the cause."
 
       - alert: MureRolloutPaused
         expr: max by (cluster) (mure_rollouts{state=~"paused|rollback_paused"} and on (cluster, instance) mure_ready == 1) > 0
@@ -98,5 +98,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A rollout of {{ $labels.cluster }} waits for somebody"
-          description: "'mure rollout ls' says which."
+          summary: "A rollout of {{ $labels.cluster }} is paused and needs an operator"
+          description: "'mure rollout ls' shows which."

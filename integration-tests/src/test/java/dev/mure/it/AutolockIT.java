@@ -91,7 +91,7 @@ class AutolockIT {
         away.process().start();
         awaitLocked(cluster, away);
         assertThat(cluster.cli(away.host()).piping(fresh).run("swarm", "unlock").err())
-                .contains("a manager that did not run when the key was rotated needs the one before");
+                .contains("a manager that was down when the key was rotated needs the previous key");
         unlock(cluster, away, old);
         cluster.awaitComplete();
         for (ManagerNode manager : cluster.managers()) {

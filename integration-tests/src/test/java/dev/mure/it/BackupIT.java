@@ -73,7 +73,7 @@ class BackupIT {
         loseAllManagers(cluster);
         ManagerNode restored = cluster.withFlags(first);
         assertThat(restore(cluster, restored, file, "--check").succeeded()).contains("Cluster:    " + before.getId(),
-                "The backup is whole.");
+                "The backup is intact.");
         assertThat(restore(cluster, restored, file).succeeded()).contains("Restored as manager ");
         CliResult again = restore(cluster, restored, file);
         assertThat(again.exitCode()).as("%s", again).isEqualTo(FAILURE);

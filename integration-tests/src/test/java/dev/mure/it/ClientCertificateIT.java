@@ -76,8 +76,8 @@ class ClientCertificateIT {
         assertThat(alice.run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.Role}} {{.GivenBy}}")
                 .succeeded()).contains("carol read-only alice\n", "alice admin \n");
         assertThat(SHARED.get().awaitLeader().process().log())
-                .containsPattern("Client certificate [0-9a-f]{12} \\(mure-read-only\\) was given to carol,"
-                        + " good until .+, by admin alice");
+                .containsPattern("Issued client certificate [0-9a-f]{12} \\(mure-read-only\\) to carol,"
+                        + " valid until .+, requested by admin alice");
         alice.run("service", "rm", "web").succeeded();
     }
 
@@ -88,10 +88,10 @@ class ClientCertificateIT {
         bob.run("node", "ls").succeeded();
         bob.run("swarm", "status").succeeded();
         assertRefused(bob.run("service", "create", "--name", "mine", "redis:3.0.6"),
-                "CreateService is not for read-only operator bob");
-        assertRefused(bob.run("swarm", "join-token", "worker"), "GetJoinToken is not for read-only operator bob");
+                "CreateService is not allowed for read-only operator bob");
+        assertRefused(bob.run("swarm", "join-token", "worker"), "GetJoinToken is not allowed for read-only operator bob");
         assertRefused(bob.run("swarm", "client-certificate", "--role", "admin", "bob"),
-                "IssueClientCertificate is not for read-only operator bob");
+                "IssueClientCertificate is not allowed for read-only operator bob");
     }
 
     @Test

@@ -92,7 +92,7 @@ class ObservedIT {
         await("both have told it").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
             String there = line(leader, id);
             assertThat(there).contains(
-                    "Control/UpdateNode of an operator on a manager's machine, passed on by another manager: OK in ");
+                    "Control/UpdateNode of an operator on a manager's machine, forwarded by another manager: OK in ");
             String here = line(asked, id);
             assertThat(here).contains("Control/UpdateNode of an operator on a manager's machine: OK in ");
             assertThat(term(here)).isEqualTo(term(there));

@@ -24,10 +24,10 @@ class PlannedStopIT {
             leader.process().terminate();
 
             String log = leader.process().log().substring(before);
-            assertThat(log).contains("Leadership is handed over")
-                    .doesNotContain("left to an election", "Not everything was committed");
+            assertThat(log).contains("Leadership transferred")
+                    .doesNotContain("not transferred; an election will follow", "Leadership ended with uncommitted changes");
             // On a machine that is too busy it gives up after a second, and says so.
-            if (!log.contains("Not every HTTP request was answered")) {
+            if (!log.contains("HTTP requests still in flight")) {
                 underWay.assertNoneWasDoneWithoutAnAnswer(cluster.control());
             }
             assertThat(cluster.awaitLeader().name()).isNotEqualTo(leader.name());

@@ -39,7 +39,7 @@ class RecoverIT {
 
         CliResult early = recover(cluster, survivor, "--force-new-cluster");
         assertThat(early.exitCode()).as("%s", early).isEqualTo(FAILURE);
-        assertThat(early.err()).contains("a manager runs on").contains("stop it first");
+        assertThat(early.err()).contains("a manager is running on").contains("stop it first");
 
         cluster.managers().forEach(manager -> manager.process().kill());
         gone.forEach(cluster::forget);

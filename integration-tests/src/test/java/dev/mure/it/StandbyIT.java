@@ -60,7 +60,7 @@ class StandbyIT {
         cluster.cli().run("node", "promote", "a1").succeeded();
         awaitLog(standby, ") is ready: ");
         cluster.cli().run("node", "demote", "a1").succeeded();
-        awaitLog(standby, "what its manager held is kept");
+        awaitLog(standby, "demoted to worker; manager data archived");
         standby.process().terminate();
         cluster.cli(cluster.agentHost("a1")).run("swarm", "leave").succeeded();
         assertThat(cluster.agent("a1").awaitExit()).isZero();

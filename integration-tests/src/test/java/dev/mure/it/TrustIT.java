@@ -56,7 +56,7 @@ class TrustIT {
         MureProcess stranger = stranger("manager", "ambitious", "--token",
                 token(CertificateRole.CERTIFICATE_ROLE_WORKER));
         assertThat(refusal("manager", stranger))
-                .contains("the join token is one for workers: get another with 'mure swarm join-token manager'");
+                .contains("the join token is for workers: get another with 'mure swarm join-token manager'");
     }
 
     @Test

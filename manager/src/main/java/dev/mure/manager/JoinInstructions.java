@@ -69,11 +69,11 @@ record JoinInstructions(String address, boolean loopbackOnly, String cliCommand,
     String joinText(Optional<ClusterTrust> trust) {
         String headline = "Swarm initialized: current node (%s) is now a manager.\n\n".formatted(nodeId);
         String loopbackNote = loopbackOnly
-                ? "It is on loopback, so only processes of this machine can join.\n\n"
+                ? "It listens on loopback, so only processes on this machine can join.\n\n"
                 : "";
         return headline + loopbackNote + trust.map(this::joinCommands).orElseGet(() -> """
                 To add a worker to this swarm, run '%1$s swarm join-token worker' here,
-                and what that prints on the other machine. For a manager: '%1$s swarm join-token manager'.
+                then run the command it prints on the other machine. For a manager: '%1$s swarm join-token manager'.
 
                 """.formatted(cliCommand));
     }
@@ -96,7 +96,7 @@ record JoinInstructions(String address, boolean loopbackOnly, String cliCommand,
         try {
             return JoinToken.of(RootCertificate.parse(trust.getRootCertificate().toByteArray()), secret).text();
         } catch (CertificateException e) {
-            throw new IllegalStateException("the state's root certificate can't be read", e);
+            throw new IllegalStateException("can't read the cluster's root certificate", e);
         }
     }
 }

@@ -83,10 +83,10 @@ final class LeaderTasks implements LeadershipListener {
 
     @Override
     public void onTermOpened(LeaderTerm term) {
-        log.info("This manager leads, term {}", term.number());
+        log.info("Became leader in term {}", term.number());
         leadership.startTerm(() -> new LeaderLoop(term.number(), logDecorator.apply(term::submit),
                 member.feed().current(),
-                member.feed()::now, LeaderTasks::wallTime, planning, () -> term.close("the leader's loop ended")));
+                member.feed()::now, LeaderTasks::wallTime, planning, () -> term.close("the leader loop exited")));
         leaderChanges.signal();
         Thread.ofVirtual().name("first-decision-" + term.number()).start(this::bootstrapCluster);
         tasks = List.of(
@@ -105,7 +105,7 @@ final class LeaderTasks implements LeadershipListener {
 
     @Override
     public void onTermClosed(LeaderTerm term) {
-        log.info("This manager no longer leads, term {} is over", term.number());
+        log.info("Lost leadership; term {} is over", term.number());
         leadership.endTerm();
         tasks.forEach(LeaderTask::close);
         tasks = List.of();
@@ -124,12 +124,12 @@ final class LeaderTasks implements LeadershipListener {
             if (member.isRecoveryPending()) {
                 leadership.commit(PostRecovery.decision(member.peerId(), member.hasMoved()), BOOTSTRAP_TIMEOUT);
                 member.clearRecoveryMarker();
-                log.warn("The cluster was made anew out of this manager");
+                log.warn("Cluster recovered with this manager as its only member");
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.debug("The cluster object is left to the next leader: {}", e.getMessage());
+            log.debug("Cluster initialization left to the next leader: {}", e.getMessage());
         } catch (IOException e) {
-            log.error("What begins the cluster is not complete, which the next start mends: {}", e.toString());
+            log.error("Cluster bootstrap incomplete; will retry at next start: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -26,12 +26,13 @@ import picocli.CommandLine.Option;
 
 /** The command line of {@code mure manager}. */
 @Command(name = "mure manager", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
-        description = "Runs a manager: it keeps the cluster's state together with the other managers.", footer = {
+        description = "Runs a manager, which replicates the cluster's state with the other managers.", footer = {
             "",
-            "The data directory says who this manager is and how it was found when it last ran: a plain 'mure manager' starts it"
-                    + " again. On a directory that already belongs to a cluster --init and --join are ignored.",
-            "Whoever joins needs a token: get one on a manager with 'mure swarm join-token manager'. Between nodes everything"
-                    + " is TLS 1.3 with certificates of the cluster's own authority."})
+            "The data directory stores this manager's identity and the addresses it last used, so a plain 'mure"
+                + " manager' restarts it. If the directory already belongs to a cluster, --init and --join"
+                + " are ignored.",
+            "Joining requires a token: get one on a manager with 'mure swarm join-token manager'. Nodes communicate"
+                + " over TLS 1.3, with certificates from the cluster's own CA."})
 final class ManagerCommand implements Callable<Integer> {
 
     static final int DEFAULT_GRPC_PORT = 7370;
@@ -47,43 +48,45 @@ final class ManagerCommand implements Callable<Integer> {
             Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",
-            description = "Host name or address at which the other managers and the agents reach this one (default: the machine's one"
-                    + " address, or the one from which it reaches the managers that it joins).")
+            description = "Host name or address at which the other managers and the agents reach this one (default:"
+                + " the machine's only address, or the address it uses to reach the managers that it"
+                + " joins).")
     private Optional<String> advertise = Optional.empty();
 
     @Option(names = "--listen", paramLabel = "HOST",
-            description = "Address to listen on (default: loopback if --advertise is on it, else all addresses).")
+            description = "Address to listen on (default: loopback if --advertise is a loopback address, else all"
+                + " addresses).")
     private Optional<String> listen = Optional.empty();
 
     @Option(names = "--grpc-port", paramLabel = "PORT",
-            description = "For agents, programs and managers (default: " + DEFAULT_GRPC_PORT + ").")
+            description = "Port for agents, API clients and managers (default: " + DEFAULT_GRPC_PORT + ").")
     private Optional<Integer> grpcPort = Optional.empty();
 
     @Option(names = "--raft-port", paramLabel = "PORT",
-            description = "For the replication among managers (default: " + DEFAULT_RAFT_PORT + ").")
+            description = "Port for Raft replication between managers (default: " + DEFAULT_RAFT_PORT + ").")
     private Optional<Integer> raftPort = Optional.empty();
 
     @Option(names = "--http-port", paramLabel = "PORT",
-            description = "Serves the command line and programs on other machines: HTTP over TLS, for those who have a client"
-                    + " certificate ('mure swarm client-certificate'). Without it there is the Unix socket alone.")
+            description = "HTTPS port for the CLI and API clients on other machines; they need a client certificate"
+                + " ('mure swarm client-certificate'). Without it, HTTP is served only on the Unix socket.")
     private Optional<Integer> httpPort =
             Optional.empty();
 
     @Option(names = "--certificate-name", paramLabel = "HOST",
-            description = "Another name or address at which programs look for this manager, such as Docker's client: they insist on"
-                    + " finding it in its certificate, which has --advertise and the machine's name anyway. Can be given several"
-                    + " times.")
+            description = "Additional name or address for this manager's certificate, for clients that verify it,"
+                + " such as Docker's. --advertise and the host name are always included. Can be repeated.")
     private List<String> certificateNames = List.of();
 
     @Option(names = "--socket", paramLabel = "PATH",
-            description = "Path of the Unix socket (default: mure.sock in the data directory, which only its owner may enter).")
+            description = "Path of the Unix socket (default: mure.sock in the data directory, which only its owner"
+                + " can access).")
     private Optional<Path> socket = Optional.empty();
 
     @Option(names = "--socket-group", paramLabel = "GROUP",
-            description = "Group whose members may use the socket, and so do everything; needs --socket.")
+            description = "Group whose members may use the socket, which gives them full access; requires --socket.")
     private Optional<String> socketGroup = Optional.empty();
 
-    @Option(names = "--init", description = "Makes a new cluster.")
+    @Option(names = "--init", description = "Creates a new cluster.")
     private boolean init;
 
     @Option(names = "--join", split = ",", paramLabel = "HOST:PORT",
@@ -92,12 +95,13 @@ final class ManagerCommand implements Callable<Integer> {
             List.of();
 
     @Option(names = "--standby",
-            description = "On the directory of a worker: waits until the node is made a manager ('mure node promote'), and then joins.")
+            description = "On a worker's data directory: waits until the node is promoted ('mure node promote'),"
+                + " then joins.")
     private boolean standby;
 
     @Option(names = "--token", paramLabel = "TOKEN",
-            description = "Join token for managers, needed once (default: $MURE_JOIN_TOKEN). Other users of the machine see"
-                    + " a command line: --token-file or the variable is better.")
+            description = "Join token for managers, needed once (default: $MURE_JOIN_TOKEN). Other users of the"
+                + " machine can see the command line, so prefer --token-file or the variable.")
     private Optional<String> token = Optional.empty();
 
     @Option(names = "--token-file", paramLabel = "FILE", description = "File that holds the join token.")
@@ -110,19 +114,19 @@ final class ManagerCommand implements Callable<Integer> {
     private boolean autolock;
 
     @Option(names = "--unlock-key-file", paramLabel = "FILE",
-            description = "File that holds the unlock key (default: $MURE_UNLOCK_KEY; without either 'mure swarm unlock' is"
-                    + " waited for). Not on the disk that the lock is to protect.")
+            description = "File that holds the unlock key (default: $MURE_UNLOCK_KEY; without either, waits for"
+                + " 'mure swarm unlock'). Don't store it on the disk that the lock protects.")
     private Optional<Path> unlockKeyFile =
             Optional.empty();
 
     @Option(names = "--election-timeout", paramLabel = "MILLIS", defaultValue = "150",
-            description = "Without a leader's sign of life for this time to twice this time a manager stands for election"
-                    + " (default: ${DEFAULT-VALUE}).")
+            description = "A manager starts an election after one to two times this long without a heartbeat from"
+                + " the leader (default: ${DEFAULT-VALUE}).")
     private int electionTimeoutMillis;
 
     @Option(names = "--snapshot-entries", paramLabel = "COUNT", defaultValue = "10000",
-            description = "Writes a snapshot after so many entries of the log, and keeps half as many for managers that were"
-                    + " away (default: ${DEFAULT-VALUE}).")
+            description = "Number of log entries between snapshots; half as many are retained for managers that"
+                + " need to catch up (default: ${DEFAULT-VALUE}).")
     private int snapshotEntries;
 
     @Override

@@ -60,8 +60,8 @@ public final class ManagerMain {
 
     private static Map<String, String> exitCodes() {
         Map<String, String> codes = new LinkedHashMap<>();
-        codes.put("0", "It was stopped, or has left the swarm.");
-        codes.put("1", "It could not start. Its last line says why.");
+        codes.put("0", "The manager was stopped, or left the swarm.");
+        codes.put("1", "The manager failed to start. The last line of output gives the reason.");
         for (FatalReason.Kind kind : FatalReason.Kind.values()) {
             codes.put(Integer.toString(kind.exitCode()), kind.description());
         }
@@ -86,8 +86,7 @@ public final class ManagerMain {
             case StartupException start -> printError(Statuses.message(start), start.exitCode());
             case RaftStartException start -> printError(Statuses.message(start), start.exitCode());
             case AccessDeniedException denied ->
-                    printError("no access to " + denied.getFile() + ": start this as the user whose"
-                            + " data directory it is, or name another one with --data-dir", 1);
+                    printError("no access to " + denied.getFile() + ": run as the owner of the data directory, or choose another with --data-dir", 1);
             case FileSystemException file when file.getReason() == null ->
                     printError(file.getFile() + ": " + file.getClass().getSimpleName(), 1);
             case IOException unreadable -> printError(Statuses.message(unreadable), 1);

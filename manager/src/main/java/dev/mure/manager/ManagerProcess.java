@@ -119,7 +119,7 @@ final class ManagerProcess {
         Optional<FileLock> lock = directory.lock("manager");
         if (lock.isEmpty()) {
             throw new StartupException(
-                    "another manager runs on " + directory.path() + ": stop it or use another --data-dir");
+                    "another manager is running on " + directory.path() + ": stop it or use another --data-dir");
         }
         // Delete the stale socket of a killed manager. The CLI would try it even if this manager listens elsewhere.
         Files.deleteIfExists(directory.resolve(ManagerSocket.NAME));
@@ -282,8 +282,8 @@ final class ManagerProcess {
     private static void requireFreeSpace(DataDirectory directory) throws StartupException, IOException {
         long free = Files.getFileStore(directory.path()).getUsableSpace();
         if (free < MIN_FREE_BYTES) {
-            throw new StartupException("only " + (free >> 20) + " MiB are free where " + directory.path()
-                    + " lies: make room for at least " + (MIN_FREE_BYTES >> 20) + " MiB");
+            throw new StartupException("only " + (free >> 20) + " MiB are free on the disk of " + directory.path()
+                    + ": free up at least " + (MIN_FREE_BYTES >> 20) + " MiB");
         }
     }
 
@@ -293,7 +293,7 @@ final class ManagerProcess {
             throws StartupException, RaftStartException, InterruptedException {
         if (storedIdentity.isPresent()) {
             if (options.init() || !options.join().isEmpty()) {
-                log.info("{} belongs to cluster {} already: {} is ignored", settings.dataDir(),
+                log.info("{} already belongs to cluster {}: {} is ignored", settings.dataDir(),
                         storedIdentity.get().clusterId(),
                         options.init() ? "--init" : "--join");
             }
@@ -354,7 +354,7 @@ final class ManagerProcess {
         try {
             Object _ = CompletableFuture.anyOf(departed, member.fatalError(), manager.keyRejected()).get();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("nobody fails the end of a member", e);
+            throw new IllegalStateException("the fatal error future never completes exceptionally", e);
         }
         if (!departed.isDone() && !member.fatalError().isDone()) {
             manager.stop();
@@ -372,7 +372,7 @@ final class ManagerProcess {
         }
         FatalReason reason = member.fatalError().join();
         if (exitCode.complete(reason.kind().exitCode())) {
-            log.error("This manager ends: {}", reason.message());
+            log.error("Manager exiting: {}", reason.message());
             halt(reason.kind().exitCode());
         }
         return OptionalInt.of(exitCode.join());
@@ -417,7 +417,7 @@ final class ManagerProcess {
                     .map(ManagerProcess::nodeStatus)
                     .orElse(NodeStatus.UNKNOWN);
         } catch (StartupException e) {
-            log.debug("No worker either: {}", e.getMessage());
+            log.debug("Node is not a worker either: {}", e.getMessage());
             return NodeStatus.NOT_A_MEMBER;
         }
     }
@@ -448,7 +448,7 @@ final class ManagerProcess {
     private void convertToStandby(DataDirectory directory, RaftIdentity identity, List<String> managers)
             throws IOException {
         new StandbyFile(directory).write(new StandbyFile.Contents(managers, true));
-        log.info("This node was made a worker; what its manager held is kept in {}",
+        log.info("Node demoted to worker; manager data archived in {}",
                 archiveManagerData(directory, identity));
     }
 
@@ -465,11 +465,12 @@ final class ManagerProcess {
                 new CredentialFile(directory).delete();
             }
             LastStart.delete(directory);
-            log.info("This node left the swarm; what it held is kept in {}",
+            log.info("This node left the swarm; manager data archived in {}",
                     archiveManagerData(directory, member.identity()));
         } catch (IOException e) {
             log.error(
-                    "This node left the swarm, but {} still names it as a member: empty it before the next start ({})",
+                    "This node left the swarm, but {} still lists it as a member: empty it before the next start"
+                + " ({})",
                     directory.path(), e.toString());
         }
         halt(0);
@@ -501,7 +502,7 @@ final class ManagerProcess {
         try {
             DataDirectory.open(options.dataDir()).restoreOwnership();
         } catch (IOException e) {
-            log.warn("Some of {} belongs to root now: {}", options.dataDir(), e.toString());
+            log.warn("Failed to restore ownership; some files in {} now belong to root: {}", options.dataDir(), e.toString());
         }
         Runtime.getRuntime().halt(code);
     }

@@ -325,7 +325,7 @@ final class ManagerServer {
         if (stopping) {
             return;
         }
-        log.info("This manager stops");
+        log.info("Manager shutting down");
         stopping = true;
         grpc.setServing(false);
         transferLeadership();
@@ -351,7 +351,7 @@ final class ManagerServer {
             leadership.drain(COMMIT_DRAIN_TIMEOUT);
             long lastIndex = member.feed().current().index();
             boolean transferred = member.transferLeadership(TRANSFER_TIMEOUT);
-            log.info("Leadership is {}", transferred ? "handed over" : "left to an election");
+            log.info("Leadership {}", transferred ? "transferred" : "not transferred; an election will follow");
             if (transferred) {
                 awaitSuccessor(lastIndex);
             }
@@ -366,7 +366,7 @@ final class ManagerServer {
         try {
             var _ = member.feed().awaitIndex(lastIndex + 1, SUCCESSOR_COMMIT_TIMEOUT);
         } catch (TimeoutException e) {
-            log.info("The next leader has decided nothing within {} ms", SUCCESSOR_COMMIT_TIMEOUT.toMillis());
+            log.info("New leader committed nothing within {} ms", SUCCESSOR_COMMIT_TIMEOUT.toMillis());
         }
     }
 

@@ -30,14 +30,14 @@ record Readiness(boolean stopping, boolean voter, Optional<String> quorumLost, O
             return quorumLost;
         }
         if (!voter) {
-            return Optional.of("this manager waits to be admitted by the leader");
+            return Optional.of("this manager is waiting to be admitted by the leader");
         }
         if (leaderlessSince.isPresent()) {
             return Optional.of("no leader is known since " + leaderlessSince.get()
-                    + ", though enough managers answer; can they reach each other's Raft ports?");
+                    + ", though enough managers respond; can they reach each other's Raft ports?");
         }
         return applyLag > MAX_APPLY_LAG
-                ? Optional.of("this manager catches up: " + applyLag + " committed entries are not applied yet")
+                ? Optional.of("this manager is catching up: " + applyLag + " committed entries are not applied yet")
                 : Optional.empty();
     }
 }

@@ -37,12 +37,14 @@ import picocli.CommandLine.Option;
  * from it.
  */
 @Command(name = "recover", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
-        description = {"Shows how much of the cluster's log this manager has, and makes a cluster of one out of it.",
+        description = {"Shows how much of the Raft log this manager has, and recovers a single-manager cluster from"
+                + " it.",
             "",
-            "For a cluster that has lost more than half of its managers for good. The manager must not run."},
+            "For a cluster that has permanently lost more than half of its managers. Stop the manager first."},
         footer = {"",
-            "Compare on all managers that are left, and take the one with the highest term, then the highest index: what it does not"
-                    + " have is lost. Services, tasks and agents stay. The other managers must not be started again with their old directories."})
+            "Run this on every remaining manager, and choose the one with the highest term, then the highest index:"
+                + " changes that it lacks are lost. Services, tasks and agents are kept. The other"
+                + " managers must not be started again with their old directories."})
 final class RecoverCommand implements Callable<Integer> {
 
     private final PrintStream out;
@@ -52,11 +54,12 @@ final class RecoverCommand implements Callable<Integer> {
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",
-            description = "With --force-new-cluster: where others reach the manager from now on (default: where they did).")
+            description = "With --force-new-cluster: new address at which other nodes reach the manager (default:"
+                + " unchanged).")
     private Optional<String> advertise = Optional.empty();
 
     @Option(names = "--raft-port", paramLabel = "PORT",
-            description = "With --force-new-cluster: its port for other managers from now on (default: the one it had).")
+            description = "With --force-new-cluster: new Raft port of the manager (default: unchanged).")
     private Optional<Integer> raftPort = Optional.empty();
 
     @Option(names = "--unlock-key-file", paramLabel = "FILE",
@@ -79,12 +82,12 @@ final class RecoverCommand implements Callable<Integer> {
         }
         Path path = dataDir.orElseGet(DataDirectory::defaultPath);
         if (!Files.isDirectory(path)) {
-            throw new StartupException(path + " is not there: name the manager's directory with --data-dir");
+            throw new StartupException(path + " does not exist: specify the manager's directory with --data-dir");
         }
         DataDirectory directory = DataDirectory.open(path);
         Optional<FileLock> lock = directory.lock("manager");
         if (lock.isEmpty()) {
-            throw new StartupException("a manager runs on " + directory.path() + ": stop it first");
+            throw new StartupException("a manager is running on " + directory.path() + ": stop it first");
         }
         try {
             return recover(directory, host);
@@ -115,7 +118,7 @@ final class RecoverCommand implements Callable<Integer> {
                 out.println("Restart the agents on other machines once with --join "
                         + new NodeAddress(newAddress.host(), LastStart.read(directory.path()).grpcPort()
                                 .orElse(ManagerCommand.DEFAULT_GRPC_PORT))
-                        + ": their tasks go on, and they are waited for for five minutes.");
+                        + ": their tasks keep running, and they have five minutes to reconnect.");
             }
         } else {
             printSummary(ForcedRecovery.inspect(settings, peers, keys));

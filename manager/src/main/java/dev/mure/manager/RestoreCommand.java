@@ -34,14 +34,14 @@ import picocli.CommandLine.Parameters;
 /** {@code mure manager restore}: shows the content of a backup, and creates the first manager of a cluster from it. */
 @Command(name = "restore", mixinStandardHelpOptions = true, sortOptions = false, usageHelpAutoWidth = true,
         description = {
-            "Makes the first manager of a cluster out of a backup ('mure swarm backup'), in a fresh data directory.",
+            "Restores a cluster's first manager from a backup ('mure swarm backup') into an empty data directory.",
             "",
-            "For a cluster that has lost all of its managers for good."},
+            "For a cluster that has permanently lost all of its managers."},
         footer = {"",
-            "The cluster keeps its id, its certificate authority, its join tokens, services and tasks. Start the manager with the same"
-                    + " --data-dir, then join others. Agents attach by themselves where it has the address"
-                    + " of a former manager; restart the others with --join HOST:PORT. The former managers must not be started again"
-                    + " with their old directories."})
+            "The cluster keeps its id, its certificate authority, its join tokens, services and tasks. Start the"
+                + " manager with the same --data-dir, then join others. Agents reconnect automatically if"
+                + " it has the address of a former manager; otherwise restart them with --join HOST:PORT."
+                + " The former managers must not be started again with their old directories."})
 final class RestoreCommand implements Callable<Integer> {
 
     private static final String DEFAULT_WAIT_SECONDS = "300";
@@ -54,30 +54,31 @@ final class RestoreCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "The backup.")
     private Path file = Path.of("");
 
-    @Option(names = "--check", description = "Only says what the backup holds and whether it is whole.")
+    @Option(names = "--check", description = "Only verifies the backup and shows what it contains.")
     private boolean check;
 
     @Option(names = "--data-dir", paramLabel = "DIR",
-            description = "Data directory of the manager; must be empty, or not there yet (default: as for 'mure manager').")
+            description = "Data directory of the manager; must be empty or not exist yet (default: as for 'mure"
+                + " manager').")
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",
-            description = "Where the agents and the other managers will reach the manager (default: 127.0.0.1).")
+            description = "Address at which agents and other managers will reach the manager (default: 127.0.0.1).")
     private Optional<String> advertise = Optional.empty();
 
     @Option(names = "--raft-port", paramLabel = "PORT", defaultValue = "7371",
-            description = "The manager's port for other managers (default: ${DEFAULT-VALUE}).")
+            description = "Port for Raft replication between managers (default: ${DEFAULT-VALUE}).")
     private int raftPort;
 
     @Option(names = "--passphrase-file", paramLabel = "FILE", description = "File that holds the backup's passphrase.")
     private Optional<Path> passphraseFile = Optional.empty();
 
-    @Option(names = "--passphrase", description = "Asks for the backup's passphrase.")
+    @Option(names = "--passphrase", description = "Prompts for the backup's passphrase.")
     private boolean askPassphrase;
 
     @Option(names = "--wait-for-agents", paramLabel = "SECONDS", defaultValue = DEFAULT_WAIT_SECONDS,
-            description = "How long, from its first start on, agents may take to attach before their tasks start elsewhere"
-                    + " (default: ${DEFAULT-VALUE}).")
+            description = "Time that agents have to reconnect after the manager's first start, before their tasks"
+                + " are rescheduled (default: ${DEFAULT-VALUE}).")
     private int waitSeconds;
 
     RestoreCommand(PrintStream out, PassphrasePrompt prompt, InstantSource clock) {
@@ -98,7 +99,7 @@ final class RestoreCommand implements Callable<Integer> {
         ClusterState saved = readState(backup);
         printSummary(backup);
         if (check) {
-            out.println("The backup is whole.");
+            out.println("The backup is intact.");
         } else {
             String nodeId = directory.write(saved, HostName.local(), new SecureRandom(), clock.instant(),
                     Duration.ofSeconds(waitSeconds));
@@ -124,13 +125,13 @@ final class RestoreCommand implements Callable<Integer> {
                     "--wait-for-agents " + waitSeconds + " must be from 0 to " + MAX_WAIT_SECONDS + " seconds");
         }
         if (askPassphrase && passphraseFile.isPresent()) {
-            throw new UsageException("--passphrase asks for what --passphrase-file names: give one of them");
+            throw new UsageException("--passphrase and --passphrase-file conflict: use only one");
         }
     }
 
     private BackupReader openBackup() throws StartupException, IOException {
         if (!Files.isRegularFile(file)) {
-            throw new StartupException(file + " is not there, or no file");
+            throw new StartupException(file + " does not exist or is not a file");
         }
         try {
             return BackupReader.open(file);
@@ -167,6 +168,6 @@ final class RestoreCommand implements Callable<Integer> {
                 + header.getIndex() + " by Mure " + header.getMureVersion());
         out.println("Holds:      " + header.getNodes() + " nodes, " + header.getServices() + " services, "
                 + header.getTasks() + " tasks");
-        out.println("Passphrase: " + (backup.isEncrypted() ? "yes" : "none, its content is in clear"));
+        out.println("Passphrase: " + (backup.isEncrypted() ? "yes" : "none, the backup is not encrypted"));
     }
 }

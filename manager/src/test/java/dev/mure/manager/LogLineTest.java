@@ -34,9 +34,9 @@ class LogLineTest {
         System.setProperty("mure.node", "m1");
         RaftTermConverter.setTermSupplier(() -> 7);
         PatternLayoutEncoder encoder = encoder();
-        assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 LeaderTerms - Term 7 is open\\R");
+        assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 LeaderTerms - Opened leader term 7\\R");
         mdc.put("request", "4711");
-        assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 request=4711 LeaderTerms - Term 7 is open\\R");
+        assertThat(line(encoder)).matches("\\S+ INFO  m1 term=7 request=4711 LeaderTerms - Opened leader term 7\\R");
         RaftTermConverter.setTermSupplier(() -> 8);
         assertThat(line(encoder)).contains(" m1 term=8 ");
     }
@@ -55,7 +55,7 @@ class LogLineTest {
 
     private String line(PatternLayoutEncoder encoder) {
         Logger logger = context.getLogger("dev.mure.manager.replication.raft.LeaderTerms");
-        LoggingEvent event = new LoggingEvent(Logger.class.getName(), logger, Level.INFO, "Term {} is open", null,
+        LoggingEvent event = new LoggingEvent(Logger.class.getName(), logger, Level.INFO, "Opened leader term {}", null,
                 new Object[]{7});
         return new String(encoder.encode(event), StandardCharsets.UTF_8);
     }

@@ -32,10 +32,10 @@ class ManagerMainTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            --init --advertise 10.0.0.1:7370 | 125 | --advertise 10.0.0.1:7370 is no host
-            --init --advertise a/b           | 125 | --advertise a/b is no host
-            --init --advertise 0.0.0.0       | 125 | --advertise 0.0.0.0 stands for all addresses
-            --init --listen [::1             | 125 | --listen [::1 is no host
+            --init --advertise 10.0.0.1:7370 | 125 | --advertise 10.0.0.1:7370 is not a valid host
+            --init --advertise a/b           | 125 | --advertise a/b is not a valid host
+            --init --advertise 0.0.0.0       | 125 | --advertise 0.0.0.0 is a wildcard address
+            --init --listen [::1             | 125 | --listen [::1 is not a valid host
             --join ::1:7370                  | 125 | --join ::1:7370 is not HOST:PORT
             --name m1                        | 1   | belongs to no cluster yet
             """)

@@ -23,12 +23,12 @@ class ReadinessTest {
     void saysWhatIsInTheWay() {
         assertThat(new Readiness(false, true, LOST, NOON, 0).notReadyReason()).isEqualTo(LOST);
         assertThat(new Readiness(false, true, Optional.empty(), NOON, 0).notReadyReason().orElseThrow())
-                .isEqualTo("no leader is known since 2026-11-25T12:00:00Z, though enough managers answer; can they"
-                        + " reach each other's Raft ports?");
+                .isEqualTo("no leader is known since 2026-11-25T12:00:00Z, though enough managers respond; can they"
+                + " reach each other's Raft ports?");
         assertThat(new Readiness(false, false, Optional.empty(), Optional.empty(), 0).notReadyReason())
-                .contains("this manager waits to be admitted by the leader");
+                .contains("this manager is waiting to be admitted by the leader");
         assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 1_204).notReadyReason())
-                .contains("this manager catches up: 1204 committed entries are not applied yet");
+                .contains("this manager is catching up: 1204 committed entries are not applied yet");
     }
 
     /** It is the last thing that it says, and what is true besides does not matter any more. */

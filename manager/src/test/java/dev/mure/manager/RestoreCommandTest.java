@@ -68,8 +68,8 @@ class RestoreCommandTest {
         assertThat(run.exitCode()).as("%s", run).isZero();
         String nodeId = DataDirectory.open(data).nodeId(new SecureRandom());
         assertThat(run.out()).startsWith("Cluster:    " + InMemoryManager.CLUSTER_ID
-                + "\nTaken:      2023-11-14T22:13:20Z at index 1 by"
-                + " Mure 9\nHolds:      0 nodes, 0 services, 0 tasks\nPassphrase: none, its content is in clear\n")
+                + "\nTaken:      2023-11-14T22:13:20Z at index 1 by Mure 9\nHolds:      0 nodes, 0 services, 0"
+                + " tasks\nPassphrase: none, the backup is not encrypted\n")
                 .contains("Restored as manager " + nodeId);
         Credentials credentials = ManagerCertificate.require(DataDirectory.open(data));
         assertThat(credentials.identity().nodeId()).isEqualTo(nodeId);
@@ -108,7 +108,7 @@ class RestoreCommandTest {
     void checkChangesNothing() {
         Run run = restore("--check");
         assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).endsWith("The backup is whole.\n");
+        assertThat(run.out()).endsWith("The backup is intact.\n");
         assertThat(data).doesNotExist();
     }
 
@@ -131,7 +131,7 @@ class RestoreCommandTest {
         Files.writeString(file, "something else, but as long as a backup may well be if it is a small one");
         assertRefused(restore(), file + " is not a backup of a Mure cluster");
         Files.delete(file);
-        assertRefused(restore(), file + " is not there, or no file");
+        assertRefused(restore(), file + " does not exist or is not a file");
         write(ClusterTrust.getDefaultInstance(), Optional.empty());
         assertRefused(restore(), "holds no certificate authority");
     }
@@ -143,7 +143,7 @@ class RestoreCommandTest {
         Run run = restore();
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).isEqualTo(
-                "mure manager: " + data + " is not empty: name a fresh directory with --data-dir\n");
+                "mure manager: " + data + " is not empty: specify an empty directory with --data-dir\n");
         assertThat(data.toFile().list()).containsExactly("kept");
         Files.delete(kept);
         assertThat(restore().exitCode()).isZero();

@@ -11,7 +11,8 @@ class WaitReasonTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "delay: 8s left until the next slot|delay:  left until the next slot|delay: 5s left until the next slot",
-        "canary: promoted in 1m2s if all of it stays good|canary: promoted in  if all of it stays good|canary: promoted in 59s if all of it stays good",
+        "canary: promoted in 1m2s if all its tasks stay healthy|canary: promoted in  if all its tasks stay"
+                + " healthy|canary: promoted in 59s if all its tasks stay healthy",
         "web.1 runs on h1, min-healthy: 2s left|web.1 runs on h1, min-healthy:  left|web.1 runs on h1, min-healthy: 1s left",
         "web.1 waits for a node: x (start-deadline: 50s left)|web.1 waits for a node: x (start-deadline:  left)|web.1 waits for a node: x (start-deadline: 47s left)",
         "web.2 crash loop: 4 restarts in a row, next in 35s|web.2 crash loop: 4 restarts in a row, next in |web.2 crash loop: 4 restarts in a row, next in 32s",

@@ -26,7 +26,7 @@ record FullDisk(LocalCluster cluster, ManagerNode manager, SmallDisk disk) {
             assertThat(manager.process().awaitExit()).as("exit code of a start without room")
                     .isEqualTo(COULD_NOT_START);
             assertThat(manager.process().log()).contains(
-                    "mure manager: only 0 MiB are free where " + manager.dataDir() + " lies: make room for at least");
+                    "mure manager: only 0 MiB are free on the disk of " + manager.dataDir() + ": free up at least");
         } finally {
             disk.free();
         }

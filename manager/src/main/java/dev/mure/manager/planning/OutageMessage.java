@@ -13,7 +13,7 @@ import java.util.Optional;
 public final class OutageMessage {
 
     private static final String PREFIX = "agent not heard from since ";
-    private static final String GRACE_SEPARATOR = ", longer than the grace of ";
+    private static final String GRACE_SEPARATOR = ", longer than the grace period of ";
 
     private OutageMessage() {}
 

@@ -77,12 +77,13 @@ class SwarmBackupTest extends TestWithManager {
     @Test
     void tellsARefusalAndALostQuorumAtOnce() throws IOException {
         manager.answer("BackUpCluster", StubHttpManager.stream(List.of(),
-                "{\"error\":{\"code\":\"resource_exhausted\",\"message\":\"this manager gives 4 backups\"}}"))
+                "{\"error\":{\"code\":\"resource_exhausted\",\"message\":\"this manager is already serving 4"
+                + " backups\"}}"))
                 .answer("BackUpCluster", StubHttpManager.stream(List.of(),
                         "{\"error\":{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\",\"details\":"
                                 + "[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}}"));
         assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
-                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: this manager gives 4 backups\n"));
+                .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: this manager is already serving 4 backups\n"));
         assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
                 .isEqualTo(new CliRun(ExitCode.UNREACHABLE, "", "mure: 2 of 3 managers are unreachable\n"));
         assertThat(manager.requests()).hasSize(2);

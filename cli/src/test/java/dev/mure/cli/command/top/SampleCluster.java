@@ -35,7 +35,7 @@ final class SampleCluster {
             services {
               id: "checkout" name: "checkout" stack: "shop" image: "checkout:2" group: GROUP_WAITS desired: 3 running: 3
               cells { runs: 1 older: 2 each: [CELL_RUNS, CELL_OLDER, CELL_OLDER] }
-              explanation { summary: "canary: the first slots are done: promote or resume to go on" }
+              explanation { summary: "canary: the first slots are done: promote or resume to continue" }
             }
             services {
               id: "db" name: "db" image: "postgres:17" group: GROUP_RUNS desired: 1 running: 1

@@ -59,7 +59,7 @@ class ScreenFrameTest {
                                                                    | 530 Login incorrect
 
                 ● Waits for you 1
-                  checkout    ■□□             3/3                  canary: the first slots are done: promote or resume to go on
+                  checkout    ■□□             3/3                  canary: the first slots are done: promote or resume to continue
 
                 ● Rolling out 1                     MEMORY    CPU
                   web         ■■◧□□           5/5  212 MiB   0.30  2 of 5 slots run web:1.10.0, about 2 min left

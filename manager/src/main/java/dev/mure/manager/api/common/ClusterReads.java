@@ -36,7 +36,7 @@ public interface ClusterReads {
             case CONSISTENCY_LINEARIZABLE -> linearizable(timeout);
             case CONSISTENCY_STALE -> stale();
             case UNRECOGNIZED -> throw Status.INVALID_ARGUMENT
-                    .withDescription("consistency: not known to this manager: use LINEARIZABLE or STALE")
+                    .withDescription("consistency: unknown value: use LINEARIZABLE or STALE")
                     .asException();
         };
     }

@@ -71,7 +71,8 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
             throw new RejectedException(RejectedException.Kind.OUTCOME_UNKNOWN,
                     "outcome unknown: this request was first tried at index "
                             + Long.toUnsignedString(id.getFirstIndex())
-                            + " and answers that old are forgotten: look whether it took effect before sending it as a new one");
+                            + " and responses that old are not retained: check whether it took effect before sending"
+                + " it as a new request");
         }
         DecisionResult<R> result = decision.decide(pending, nowMillis);
         RequestRecord record = RequestRecord.newBuilder()
@@ -85,7 +86,7 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
     private void requireSameRequest(RequestRecord recorded) throws RejectedException {
         RequestChecks.require(recorded.getRequestDigest().isEmpty() || recorded.getRequestDigest().equals(digest),
                 "request id: " + SpecValidation.quote(id.getId()) + " was used for another " + method
-                        + " request: nothing was done; give each request an id of its own");
+                        + " request: nothing was done; use a unique id for each request");
     }
 
     private R recordedResponse(RequestRecord record) {

@@ -66,7 +66,7 @@ public record PageCursor(String name, String id, int slot, long createdVersion,
             return new PageCursor(in.readUTF(), in.readUTF(), in.readInt(), in.readLong(), in.readUTF());
         } catch (IOException | IllegalArgumentException e) {
             throw new RejectedException(RejectedException.Kind.INVALID, "page_token: " + SpecValidation.quote(token)
-                    + " is none: give the next_page_token of the page before, or nothing for the first");
+                    + " is invalid: use the next_page_token of the previous page, or omit it for the first page");
         }
     }
 }

@@ -53,8 +53,7 @@ public record ResultPage<V extends Message>(List<V> elements, String nextToken) 
             bytes += MessageChunks.encodedSize(message);
             if (request.size == 0 && bytes > MAX_BYTES) {
                 throw Status.RESOURCE_EXHAUSTED
-                        .withDescription("the answer would have more than 16 MiB: ask for less with a filter, or for"
-                                + " pages with page_size")
+                        .withDescription("the response would exceed 16 MiB: use a filter, or paginate with page_size")
                         .asRuntimeException();
             }
             if (request.size != 0 && !page.isEmpty()

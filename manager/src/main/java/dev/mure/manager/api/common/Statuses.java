@@ -91,7 +91,7 @@ public final class Statuses {
     }
 
     public static String removedMessage(String nodeId) {
-        return "node " + nodeId + " was removed from this cluster: to come back it needs an empty data directory";
+        return "node " + nodeId + " was removed from this cluster: to rejoin it needs an empty data directory";
     }
 
     /** Returns the error for a lost quorum: the request had no effect, and an immediate retry is pointless. */
@@ -110,12 +110,12 @@ public final class Statuses {
 
     public static StatusRuntimeException of(OutcomeUnknownException e) {
         Status status = Status.UNKNOWN
-                .withDescription("outcome unknown: " + e.getMessage() + "; repeat with the same request id, or look");
+                .withDescription("outcome unknown: " + e.getMessage() + "; retry with the same request id, or check whether it took effect");
         return status.asRuntimeException(withDetail(status, OutcomeUnknown.getDefaultInstance(), new Metadata()));
     }
 
     public static StatusRuntimeException of(TimeoutException e) {
-        return Status.UNAVAILABLE.withDescription("not answered in time: " + e.getMessage() + "; try again")
+        return Status.UNAVAILABLE.withDescription("timed out: " + e.getMessage() + "; try again")
                 .asRuntimeException();
     }
 

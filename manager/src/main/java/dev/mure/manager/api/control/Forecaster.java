@@ -64,7 +64,7 @@ public final class Forecaster {
      */
     public <R> R simulate(Function<BooleanSupplier, R> plan) throws InterruptedException {
         if (!permit.tryAcquire(LeaderForwarding.timeLeft().toMillis(), TimeUnit.MILLISECONDS)) {
-            throw Status.RESOURCE_EXHAUSTED.withDescription("other plans are being made: try again")
+            throw Status.RESOURCE_EXHAUSTED.withDescription("too many plans are being computed: try again")
                     .asRuntimeException();
         }
         Deadline deadline = Deadline.after(MAX_PLAN_TIME);
@@ -75,7 +75,7 @@ public final class Forecaster {
             Thread.ofPlatform().daemon().name("plan").start(work);
             return work.get();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("a plan failed", e.getCause());
+            throw new IllegalStateException("planning failed", e.getCause());
         } finally {
             work.cancel(true);
             permit.release();

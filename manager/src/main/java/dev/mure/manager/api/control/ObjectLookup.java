@@ -41,7 +41,7 @@ public final class ObjectLookup {
         return state.revision(service.getId(), number)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND,
                         "service " + service.getName()
-                                + " has no revision " + Long.toUnsignedString(number) + ": those kept are "
+                                + " has no revision " + Long.toUnsignedString(number) + ": the retained revisions are "
                                 + formatRetainedRevisions(state, service)));
     }
 
@@ -135,7 +135,7 @@ public final class ObjectLookup {
     }
 
     private static void requireReference(String kind, String reference) throws RejectedException {
-        RequestChecks.require(!reference.isEmpty(), kind + ": say which one, by id, name or the beginning of its id");
+        RequestChecks.require(!reference.isEmpty(), kind + ": specify an id, name or id prefix");
     }
 
     private static RejectedException notFound(String kind, String reference) {

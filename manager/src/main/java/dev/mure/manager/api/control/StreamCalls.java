@@ -56,7 +56,7 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
 
     private static TaskLogs.Selection selectLogs(ClusterState state, ReadLogsRequest request) throws RejectedException {
         if (!request.getStack().isEmpty()) {
-            RequestChecks.require(request.getTarget().isEmpty(), "target: a stack is given as well: say one of them");
+            RequestChecks.require(request.getTarget().isEmpty(), "target: conflicts with stack: specify only one");
             if (servicesOf(state, request.getStack()).isEmpty()) {
                 throw new RejectedException(RejectedException.Kind.NOT_FOUND,
                         "no such stack: " + ObjectLookup.formatReference(request.getStack()));
@@ -82,7 +82,7 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
      * takes precedence.
      */
     private static Optional<Task> findTask(ClusterState state, String target) throws RejectedException {
-        RequestChecks.require(!target.isEmpty(), "target: say which service or task");
+        RequestChecks.require(!target.isEmpty(), "target: specify a service or task");
         if (state.task(target).isPresent() || state.serviceByName(target).isPresent()
                 || state.service(target).isPresent()) {
             return state.task(target);

@@ -32,7 +32,7 @@ public final class SubjectLookup {
      * @throws RejectedException if the reference is unknown or ambiguous
      */
     public static Subject find(ClusterState state, String reference) throws RejectedException {
-        RequestChecks.require(!reference.isEmpty(), "say what to explain: a service, stack, node or task");
+        RequestChecks.require(!reference.isEmpty(), "specify what to explain: a service, stack, node or task");
         Optional<Service> service = state.service(reference)
                 .or(() -> state.serviceByName(reference))
                 .or(() -> byNameIncludingRemoved(state, reference));

@@ -286,7 +286,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             Scope scope = ready ? pendingChanges.take() : new Scope.Nothing();
             state = applied.current();
             if (!isCurrentSession(state)) {
-                end(SessionRegistry.tryAnother("the session was lost or a newer one took its place"));
+                end(SessionRegistry.tryAnother("the session was lost or replaced by a newer one"));
                 return;
             }
             Optional<AgentMessage> message = stream.take();
@@ -363,7 +363,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             }
             case HELLO, KIND_NOT_SET ->
                     end(Status.INVALID_ARGUMENT
-                            .withDescription("a message that does not belong here: " + message.getKindCase()));
+                            .withDescription("unexpected message: " + message.getKindCase()));
         }
     }
 

@@ -44,7 +44,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         this.listener = listener;
         out.disableAutoRequest();
         out.setOnReadyHandler(listener::wake);
-        out.setOnCancelHandler(() -> listener.onEnded("the agent broke off"));
+        out.setOnCancelHandler(() -> listener.onEnded("the agent disconnected"));
         out.request(1);
     }
 
@@ -92,13 +92,13 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
     @Override
     public void onCompleted() {
-        requireListener().onEnded("the agent ended it");
+        requireListener().onEnded("the agent closed the stream");
     }
 
     private Listener requireListener() {
         Listener current = listener;
         if (current == null) {
-            throw new IllegalStateException("a message came before the stream was started");
+            throw new IllegalStateException("received a message before the stream was started");
         }
         return current;
     }

@@ -117,7 +117,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
             throws StatusException, InterruptedException {
         AgentSession session = sessions.find(nodeId)
                 .orElseThrow(() -> Status.UNAVAILABLE
-                        .withDescription("this manager holds no session of node " + nodeId)
+                        .withDescription("this manager has no session with node " + nodeId)
                         .asException());
         CompletableFuture<AgentAnswer> response = session.query(
                 query.toBuilder().setPatience(Durations.fromMillis(timeout.toMillis())).build());
@@ -127,7 +127,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
             throw Status.fromThrowable(e).asException();
         } catch (TimeoutException e) {
             throw Status.DEADLINE_EXCEEDED
-                    .withDescription("node " + nodeId + " has not answered within " + timeout.toMillis() + " ms")
+                    .withDescription("node " + nodeId + " did not respond within " + timeout.toMillis() + " ms")
                     .asException();
         } finally {
             response.cancel(false);
@@ -177,7 +177,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            log.error("The dispatcher's clock stopped: sessions of dead agents are not noticed any more", e);
+            log.error("Dispatcher timer stopped; dead agent sessions will no longer be detected", e);
             throw e;
         }
     }

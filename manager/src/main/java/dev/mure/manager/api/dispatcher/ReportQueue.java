@@ -214,10 +214,10 @@ final class ReportQueue {
             }
             onSuccess(batch).forEach(done -> done.reporter.onCommitted(done.sequence));
         } catch (StatusException e) {
-            log.info("A report to the leader was not committed and is sent again: {}", e.getMessage());
+            log.info("Report to the leader not committed; will retry: {}", e.getMessage());
             onFailure(batch);
         } catch (RuntimeException e) {
-            log.error("A report to the leader failed and is sent again", e);
+            log.error("Report to the leader failed; will retry", e);
             onFailure(batch);
         }
     }

@@ -62,8 +62,8 @@ final class SessionAdmission {
     private static Optional<Status> checkIdentity(Hello hello, Caller caller) {
         return caller.isNode(hello.getNodeId())
                 ? Optional.empty()
-                : Optional.of(Status.PERMISSION_DENIED.withDescription("the agent says that it is node "
-                        + hello.getNodeId() + ", its certificate does not"));
+                : Optional.of(Status.PERMISSION_DENIED.withDescription("the agent claims to be node "
+                        + hello.getNodeId() + ", which does not match its certificate"));
     }
 
     /** The gRPC server checks this when the stream opens, but the node may have been removed since. */
@@ -84,10 +84,10 @@ final class SessionAdmission {
                 .map(Node::getDescription)
                 .filter(other -> !process.isEmpty() && !other.getProcess().isEmpty()
                         && !other.getProcess().equals(process))
-                .map(other -> SessionRegistry.tryAnother("another agent with this data directory is at work on "
+                .map(other -> SessionRegistry.tryAnother("another agent with this data directory is running on "
                         + other.getHostname()
-                        + ": if this directory is a copy of that one's, stop this agent, empty the"
-                        + " directory and join as a new node; else"));
+                        + ": if this directory is a copy of that agent's, stop this agent, empty the directory and"
+                + " join as a new node; else"));
     }
 
     /**
@@ -101,7 +101,7 @@ final class SessionAdmission {
                 .filter(node -> PredecessorNodes.isDisconnected(state, node))
                 .findFirst()
                 .map(node -> SessionRegistry.tryAnother("this machine has containers of node " + node
-                        + ", which has just gone: whether it comes back is known in a moment"));
+                        + ", which has just disconnected and may still reconnect"));
     }
 
     private static Optional<Status> checkCluster(Hello hello, ClusterState state) {
@@ -122,7 +122,7 @@ final class SessionAdmission {
                 || (hello.getClusterEpoch() == epoch && hello.getAppliedIndex() > state.index());
         if (state.cluster().isEmpty() || behind) {
             return Optional
-                    .of(SessionRegistry.tryAnother("this manager has applied less than the agent was told before"));
+                    .of(SessionRegistry.tryAnother("this manager's state is older than the agent's last assignments"));
         }
         return leadership.leaderId().isEmpty()
                 ? Optional.of(SessionRegistry.tryAnother("this manager knows no leader"))

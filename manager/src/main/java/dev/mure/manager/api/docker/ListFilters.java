@@ -43,7 +43,7 @@ record ListFilters(Map<String, List<String>> values) {
                 && list.asList().stream().allMatch(value -> value instanceof JsonPrimitive text && text.isString())) {
             return list.asList().stream().map(JsonElement::getAsString).toList();
         }
-        throw new DockerApiException(400, "invalid filter '" + key + "': expected a list of texts");
+        throw new DockerApiException(400, "invalid filter '" + key + "': expected a list of strings");
     }
 
     List<String> of(String key) {

@@ -99,7 +99,7 @@ final class NetworkEndpoints {
         String driver = fields.string("Driver");
         if (!Set.of("", NetworkDocument.DRIVER).contains(driver)) {
             throw new DockerApiException(400, "network driver " + driver
-                    + ": networks that all nodes are in have the driver overlay; others are made at a node's engine");
+                    + ": cluster-wide networks use the overlay driver; create other networks on a node's engine");
         }
         if (fields.isTrue("Ingress")) {
             throw new DockerApiException(409,
@@ -167,7 +167,7 @@ final class NetworkEndpoints {
                 .filter(parsed -> parsed.toString().equals(value + prefix));
         if (subnet.isEmpty() || part.isEmpty() || !subnet.get().contains(part.get())) {
             throw new DockerApiException(400, "IPAM.Config." + field + ": " + SpecValidation.quote(value)
-                    + " is no part of the subnet: give a Subnet that contains it, or leave it out");
+                    + " is not within the subnet: give a Subnet that contains it, or leave it out");
         }
     }
 

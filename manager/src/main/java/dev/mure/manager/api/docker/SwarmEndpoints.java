@@ -44,7 +44,7 @@ final class SwarmEndpoints {
             });
         }
         router.add("POST", "swarm/unlock", _ -> {
-            throw new DockerApiException(501, "this swarm is Mure's: use 'mure swarm unlock' on the node");
+            throw new DockerApiException(501, "this is a Mure swarm: use 'mure swarm unlock' on the node");
         });
     }
 
@@ -138,7 +138,7 @@ final class SwarmEndpoints {
                     + " 'mure swarm ca --rotate --ca-cert FILE --ca-key FILE'");
         }
         if (caConfig.number("ForceRotate") > 0) {
-            throw new DockerApiException(501, "another root certificate: use 'mure swarm ca --rotate'");
+            throw new DockerApiException(501, "to rotate the root certificate, use 'mure swarm ca --rotate'");
         }
         long lifetime = caConfig.number("NodeCertExpiry");
         if (lifetime > 0) {

@@ -81,8 +81,8 @@ final class SystemEndpoints {
             return notFound(request);
         }
         throw new DockerApiException(501,
-                "a manager of Mure answers for the swarm only: for " + request.path().getFirst()
-                        + " ask the engine of a node, with DOCKER_HOST=unix:///var/run/docker.sock");
+                "a Mure manager serves only the swarm API: for " + request.path().getFirst()
+                        + " use a node's engine, with DOCKER_HOST=unix:///var/run/docker.sock");
     }
 
     private static TemplateObject version() {

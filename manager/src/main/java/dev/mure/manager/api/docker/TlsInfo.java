@@ -20,7 +20,7 @@ final class TlsInfo {
         try {
             certificate = Certificates.parse(der);
         } catch (CertificateException e) {
-            throw new IllegalStateException("the cluster's root is no certificate", e);
+            throw new IllegalStateException("the cluster's root certificate is invalid", e);
         }
         Base64.Encoder base64 = Base64.getEncoder();
         return new TemplateObject()

@@ -17,7 +17,7 @@ public final class CertificateTime {
         Optional<String> problem = BuildTime.checkClock(now);
         if (problem.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    "where the manager runs that leads, " + problem.get());
+                    "on the leader's machine, " + problem.get());
         }
         return now;
     }

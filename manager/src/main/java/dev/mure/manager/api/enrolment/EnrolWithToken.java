@@ -53,13 +53,13 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         ByteString digest = ByteString.copyFrom(certificateRequest.keyDigest());
         if (existing.isPresent() && !canReenrol(existing.get(), digest)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "node " + request.getNodeId()
-                    + " is in the cluster already, with another key: bring its certificates back, or join with an"
-                    + " empty data directory");
+                    + " is already in the cluster with a different key: restore its certificates, or join with an"
+                + " empty data directory");
         }
         NodeRole role =
                 existing.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : requestedRole(allowed);
         RequestChecks.require(role == NodeRole.WORKER || allowed == NodeRole.MANAGER || !requestsManagerRole(),
-                "the join token is one for workers: get another with 'mure swarm join-token manager'");
+                "the join token is for workers: get another with 'mure swarm join-token manager'");
         NodeEnrolment enrolment = EnrolmentResult.updatedEnrolment(existing, role, digest);
         List<Mutation> mutations = existing.filter(node -> node.getEnrolment().equals(enrolment)).isPresent()
                 ? List.of()

@@ -45,7 +45,7 @@ public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
         if (!request.hasAbsentGrace()) {
             return DEFAULT_GRACE;
         }
-        RequestChecks.require(Durations.isValid(request.getAbsentGrace()), "absent grace: is no duration");
+        RequestChecks.require(Durations.isValid(request.getAbsentGrace()), "absent grace: invalid duration");
         Duration grace = Duration.ofMillis(Durations.toMillis(request.getAbsentGrace()));
         RequestChecks.require(!grace.isNegative() && grace.compareTo(MAX_GRACE) <= 0,
                 "absent grace: must be from 0s to " + MAX_GRACE.toHours() + "h (30 days)");

@@ -47,7 +47,7 @@ public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration abs
                 suppliedCa.orElseGet(() -> CertificateAuthority.create(current.clusterId(), random, now));
         ByteString root = ByteString.copyFrom(next.root().encoded());
         RequestChecks.require(!root.equals(current.signingRoot()) && !root.equals(current.outgoingRoot()),
-                "root certificate: is the cluster's already");
+                "root certificate: is already the cluster's root");
         OutgoingRoot outgoing = current.trustedCa().crossSign(next.root(), random, now);
         Cluster.Builder cluster = current.cluster().toBuilder();
         cluster.getTrustBuilder()
@@ -81,8 +81,8 @@ public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration abs
         if (unconfirmed.isPresent()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node "
                     + unconfirmed.get().getName()
-                    + " has not said yet that it can follow: if it has just joined try again in a moment, else update"
-                    + " Mure there first, or remove the node if it is gone");
+                    + " has not yet confirmed that it supports root rotation: if it has just joined, try again in a"
+                + " moment; otherwise update Mure there first, or remove the node if it is gone");
         }
     }
 }

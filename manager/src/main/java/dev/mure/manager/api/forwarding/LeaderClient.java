@@ -148,7 +148,7 @@ public final class LeaderClient {
     private <R> Outcome<R> noLeader() {
         return new Outcome.NotApplied<>(leadership.leaderId().isEmpty()
                 ? "none is known; is a majority of the managers running?"
-                : "this manager no longer leads and knows no other");
+                : "this manager is no longer the leader and knows of no other");
     }
 
     private <Q, R> Outcome<R> call(String address, MethodDescriptor<Q, R> method, Q request, Duration timeout,
@@ -209,7 +209,7 @@ public final class LeaderClient {
         Status status = Status.fromThrowable(e);
         Metadata trailers = Statuses.trailers(e);
         if (Statuses.isNotLeading(status, trailers)) {
-            return new Outcome.NotApplied<>("the manager at " + address + " does not lead any more");
+            return new Outcome.NotApplied<>("the manager at " + address + " is no longer the leader");
         }
         if (status.getCode() != Status.Code.UNAVAILABLE) {
             return new Outcome.Failed<>(status, trailers);

@@ -123,12 +123,12 @@ public final class LeaderForwarding implements ServerInterceptor {
                         return local;
                     }
                     lastFailure =
-                            Objects.requireNonNullElse(local.status.getDescription(), "this manager no longer leads");
+                            Objects.requireNonNullElse(local.status.getDescription(), "this manager is no longer the leader");
                 } else if (forwarded) {
                     if (!leader.isSelfElected()) {
-                        return notLeading("the request was passed on to a manager that does not lead");
+                        return notLeading("the request was forwarded to a manager that is not the leader");
                     }
-                    lastFailure = "this manager is elected and has not begun";
+                    lastFailure = "this manager was elected but is not ready to lead yet";
                 } else {
                     switch (leader.forward(call.getMethodDescriptor(), requestMessage, timeLeft())) {
                         case LeaderClient.Outcome.Succeeded<R>(R message) -> {
@@ -235,7 +235,7 @@ public final class LeaderForwarding implements ServerInterceptor {
         Response<R> buildResponse() {
             return response == null
                     ? new Response<>(headers, Optional.empty(),
-                            Status.INTERNAL.withDescription("the request was not answered"),
+                            Status.INTERNAL.withDescription("the request got no response"),
                             new Metadata())
                     : response;
         }

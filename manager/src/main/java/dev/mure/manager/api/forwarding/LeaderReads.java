@@ -77,7 +77,7 @@ public final class LeaderReads implements ClusterReads {
             }
             if (leaderDeadline.isExpired()) {
                 throw Status.UNAVAILABLE
-                        .withDescription("no leader: " + reason + "; try again, or ask for a stale answer")
+                        .withDescription("no leader: " + reason + "; try again, or request a stale read")
                         .asException(new Metadata());
             }
             leaderChanges.await(generation, RETRY_DELAY);

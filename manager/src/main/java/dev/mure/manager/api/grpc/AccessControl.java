@@ -141,8 +141,8 @@ public final class AccessControl implements ServerInterceptor {
             return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, caller), call, headers, next);
         }
         return reject(call, caller.kind() == Caller.Kind.NOBODY
-                ? Status.UNAUTHENTICATED.withDescription(method + " needs a certificate of this cluster")
-                : Status.PERMISSION_DENIED.withDescription(method + " is not for " + caller.describe()));
+                ? Status.UNAUTHENTICATED.withDescription(method + " requires a certificate issued by this cluster")
+                : Status.PERMISSION_DENIED.withDescription(method + " is not allowed for " + caller.describe()));
     }
 
     /**
@@ -150,7 +150,7 @@ public final class AccessControl implements ServerInterceptor {
      * done nothing wrong.
      */
     private static <Q, R> ServerCall.Listener<Q> rejectForwardedCall(ServerCall<Q, R> call) {
-        call.close(Status.UNAVAILABLE.withDescription("the request was passed on by a node that manages no more"),
+        call.close(Status.UNAVAILABLE.withDescription("the request was forwarded by a node that is no longer a manager"),
                 Statuses.notLeadingTrailers());
         return new ServerCall.Listener<>() {};
     }
@@ -163,7 +163,7 @@ public final class AccessControl implements ServerInterceptor {
     /** Checks the connection and rate limits. Calls that a manager forwards were already counted by that manager. */
     private Optional<Status> checkLimits(ServerCall<?, ?> call, Peer peer) {
         if (Boolean.TRUE.equals(call.getAttributes().get(TOO_MANY_CONNECTIONS))) {
-            return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription("too many connections of " + peer.name()
+            return Optional.of(Status.RESOURCE_EXHAUSTED.withDescription("too many connections from " + peer.name()
                     + ": at most " + Limits.CONNECTIONS_PER_PEER + " at a time"));
         }
         boolean rateLimited = peer.caller.kind() == Caller.Kind.NOBODY
@@ -191,7 +191,7 @@ public final class AccessControl implements ServerInterceptor {
         X509Certificate certificate = peer.operatorCertificate.get();
         if (wallTime.instant().isAfter(certificate.getNotAfter().toInstant())) {
             return Optional.of(Status.UNAUTHENTICATED.withDescription(
-                    "the certificate of " + peer.caller.operator() + " has expired: ask for another one"));
+                    "the certificate of " + peer.caller.operator() + " has expired: request a new one"));
         }
         return ClientCertificates.isRevoked(state.current(), certificate)
                 ? Optional.of(Status.PERMISSION_DENIED.withDescription(

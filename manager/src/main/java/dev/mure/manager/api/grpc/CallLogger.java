@@ -131,7 +131,7 @@ public final class CallLogger implements ServerInterceptor {
                 Level level = request.isPresent() ? Level.INFO : Level.DEBUG;
                 if (log.isEnabledForLevel(level)) {
                     runWithRequestId(() -> log.atLevel(level).log("{} of {}{}: {} in {} ms", method, caller.describe(),
-                            forwarded ? ", passed on by another manager" : "", outcome(status),
+                            forwarded ? ", forwarded by another manager" : "", outcome(status),
                             Math.round(latency.toNanos() / TENTH_OF_A_MILLI) / 10.0));
                 }
             }

@@ -121,7 +121,7 @@ public final class ConnectBridge extends Handler.Abstract {
             return;
         } catch (IOException e) {
             JsonResponse.error(response, callback,
-                    Status.INTERNAL.withDescription("the answer can't be written: " + e.getMessage()));
+                    Status.INTERNAL.withDescription("can't serialize the response: " + e.getMessage()));
             return;
         }
         JsonResponse.send(response, ConnectionTimeout.until(callback, request, timeouts.response()), 200,
@@ -147,7 +147,7 @@ public final class ConnectBridge extends Handler.Abstract {
             CallOptions options = callOptions(request);
             Message message = parse(codec.get(),
                     RequestBody.unwrapSingleMessage(RequestBody.read(request, timeouts.body())), method);
-            DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
+            DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client disconnected")));
             Iterator<Message> messages =
                     context.call(() -> ClientCalls.blockingServerStreamingCall(channel, method, options, message));
             StreamBody body = new StreamBody(response, timeouts.message());
@@ -177,7 +177,8 @@ public final class ConnectBridge extends Handler.Abstract {
         Optional<MessageCodec> codec = MessageCodec.ofContentType(contentType(request), "application/connect+");
         if (codec.isEmpty() || !DuplexCall.isUpgradeRequest(request)) {
             JsonResponse.error(response, callback, 426, Status.INVALID_ARGUMENT.withDescription(
-                    "this method streams both ways: call it over gRPC, or with Connection: Upgrade, Upgrade: "
+                    "this method is a bidirectional stream: call it over gRPC, or with Connection: Upgrade,"
+                + " Upgrade: "
                             + DuplexCall.PROTOCOL + " and Content-Type: application/connect+proto"));
             return;
         }

@@ -95,7 +95,7 @@ public final class DockerApiHandler extends Handler.Abstract {
                     .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))
                     .toList();
         } catch (IllegalArgumentException e) {
-            throw Status.INVALID_ARGUMENT.withDescription("the address has a % without two hexadecimal digits")
+            throw Status.INVALID_ARGUMENT.withDescription("the URL has a % without two hexadecimal digits")
                     .withCause(e)
                     .asException();
         }
@@ -123,7 +123,7 @@ public final class DockerApiHandler extends Handler.Abstract {
             // docker-py treats a stream that is not chunked as an error.
             response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
         }
-        DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client has gone")));
+        DisconnectDetector.watch(request, () -> context.cancel(new IOException("the client disconnected")));
         StreamBody body = new StreamBody(response, timeouts.message());
         try {
             // Flush the headers, because clients wait for them before they wait for lines.

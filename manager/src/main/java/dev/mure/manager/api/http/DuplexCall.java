@@ -100,7 +100,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         } catch (StatusException e) {
             writeEnd(ConnectErrorBody.of(e.getStatus(), e.getTrailers()));
         } catch (IOException e) {
-            call.cancel("the client has gone", e);
+            call.cancel("the client disconnected", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -113,7 +113,7 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
         try {
             write(StreamFrame.of(StreamFrame.END_OF_STREAM, error.endOfStream()));
         } catch (IOException e) {
-            log.debug("Nobody hears how the stream ended", e);
+            log.debug("Failed to send the stream's final status", e);
         }
     }
 
@@ -131,11 +131,11 @@ final class DuplexCall extends AbstractConnection implements Connection.UpgradeT
                     case StreamFrame.MESSAGE -> call.write(ConnectBridge.parse(codec, message, method));
                     case StreamFrame.END_OF_STREAM -> call.halfClose();
                     case StreamFrame.PING -> write(StreamFrame.of(StreamFrame.PING, new byte[0]));
-                    default -> throw new IOException("a frame of an unknown kind");
+                    default -> throw new IOException("unknown frame type");
                 }
             }
         } catch (IOException e) {
-            call.cancel("the client has gone", e);
+            call.cancel("the client disconnected", e);
         } catch (StatusException e) {
             call.cancel(e.getMessage(), e);
         } catch (InterruptedException e) {

@@ -184,7 +184,7 @@ public final class HttpApiServer implements AutoCloseable {
         try {
             return FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByGroupName(group);
         } catch (UserPrincipalNotFoundException e) {
-            throw new IOException("there is no group " + group + " for the socket: make it or name another", e);
+            throw new IOException("there is no group " + group + " for the socket: create it or choose another", e);
         }
     }
 
@@ -213,9 +213,9 @@ public final class HttpApiServer implements AutoCloseable {
             inFlight.closeWhenIdle(server.getConnectors());
             closed.get(grace.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            log.info("Not every HTTP request was answered within {} ms", grace.toMillis());
+            log.info("HTTP requests still in flight after {} ms", grace.toMillis());
         } catch (ExecutionException e) {
-            log.warn("HTTP requests that are under way are cut", e);
+            log.warn("Aborting in-flight HTTP requests", e);
         }
         close();
     }
@@ -230,7 +230,7 @@ public final class HttpApiServer implements AutoCloseable {
                 Files.deleteIfExists(socket);
             }
         } catch (Exception e) {
-            throw new IllegalStateException("the HTTP door can't be closed", e);
+            throw new IllegalStateException("can't stop the HTTP server", e);
         }
     }
 

@@ -30,7 +30,7 @@ public final class HttpAuthentication implements ConnectBridge.Authenticator {
                 request.getConnectionMetaData().getConnection().getEndPoint().getSslSessionData();
         X509Certificate[] chain = tls == null ? null : tls.peerCertificates();
         if (chain == null || chain.length == 0) {
-            throw Status.UNAUTHENTICATED.withDescription("this needs a client certificate of this cluster")
+            throw Status.UNAUTHENTICATED.withDescription("a client certificate issued by this cluster is required")
                     .asException();
         }
         return access.admit(chain[0]);

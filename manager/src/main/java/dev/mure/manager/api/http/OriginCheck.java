@@ -29,7 +29,7 @@ final class OriginCheck extends Handler.Wrapper {
                 && isCrossOrigin(request.getHeaders().get(HttpHeader.HOST),
                         request.getHeaders().get(HttpHeader.ORIGIN))) {
             JsonResponse.error(response, callback, Status.PERMISSION_DENIED
-                    .withDescription("requests of other web pages (Origin header) are not answered"));
+                    .withDescription("cross-origin requests (Origin header) are not allowed"));
             return true;
         }
         return super.handle(request, response, callback);

@@ -38,7 +38,7 @@ final class RequestBody {
             }
             return body;
         } catch (IOException e) {
-            throw Status.CANCELLED.withDescription("the request body broke off").withCause(e).asException();
+            throw Status.CANCELLED.withDescription("the request body is truncated").withCause(e).asException();
         }
     }
 

@@ -32,9 +32,9 @@ final class StreamBody {
         try {
             written.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
-            throw new IOException("the client has gone", e.getCause());
+            throw new IOException("the client disconnected", e.getCause());
         } catch (TimeoutException e) {
-            throw new IOException("the client reads nothing", e);
+            throw new IOException("the client stopped reading", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);

@@ -29,12 +29,12 @@ public final class ProposalMetrics {
      */
     public ProposalMetrics(Metrics metrics, TermDecisions leadership, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        metrics.gauge("mure_decisions_waiting", "Requests that wait for the leader's thread here.",
+        metrics.gauge("mure_decisions_waiting", "Requests queued for the leader loop on this manager.",
                 leadership::queueSize);
-        metrics.gauge("mure_proposals_in_flight", "Log entries that this leader proposed and whose outcome is open.",
+        metrics.gauge("mure_proposals_in_flight", "Log entries proposed by this leader that have no outcome yet.",
                 inFlight::sum);
         outcomes = metrics.counter("mure_proposals_total",
-                "Log entries that this manager proposed while it led, by outcome.", "outcome");
+                "Log entries that this manager proposed as leader, by outcome.", "outcome");
         metrics.counter("mure_proposed_transactions_total", "Transactions in the log entries that were proposed.",
                 transactions::sum);
         latency = metrics.latency("mure_proposal_seconds",

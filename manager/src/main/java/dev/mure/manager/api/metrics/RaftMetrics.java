@@ -34,9 +34,9 @@ public final class RaftMetrics {
 
     private void registerPosition(Metrics metrics) {
         metrics.gauge("mure_raft_term", "Newest Raft term that this manager knows of.", member::currentTerm);
-        metrics.gauges("mure_raft_role", "What this manager is in Raft: 1 for the role that it has.", "role",
+        metrics.gauges("mure_raft_role", "Raft role of this manager: 1 for its current role.", "role",
                 this::collectRole);
-        metrics.gauge("mure_raft_commit_index", "Log index up to which this manager knows the log to be committed.",
+        metrics.gauge("mure_raft_commit_index", "Highest log index that this manager knows to be committed.",
                 member::commitIndex);
         metrics.gauge("mure_raft_applied_index", "Log index of the last entry that this manager has applied.",
                 () -> member.feed().logIndex());
@@ -45,15 +45,15 @@ public final class RaftMetrics {
         metrics.gauge("mure_raft_apply_lag_entries", "Committed log entries that this manager has not applied yet.",
                 () -> Math.max(0, member.commitIndex() - member.feed().logIndex()));
         metrics.gauges("mure_raft_follower_lag_entries",
-                "Committed log entries that another member is not known to have; told by the leader only.", "peer",
+                "Committed log entries that another member is not known to have; reported by the leader only.", "peer",
                 callback -> member.lag().forEach((peer, lag) -> {
                     if (!peer.equals(member.peerId())) {
                         callback.call(lag, peer);
                     }
                 }));
-        metrics.gauge("mure_raft_voters", "Members that vote.", () -> member.voters().size());
+        metrics.gauge("mure_raft_voters", "Voting members.", () -> member.voters().size());
         metrics.gauge("mure_raft_voters_answering",
-                "Voters that answer the leader, the leader included; 0 where this manager does not lead.",
+                "Voters that respond to the leader, including the leader; 0 if this manager is not the leader.",
                 () -> member.reachableVoters(REACHABLE_WINDOW).size());
     }
 
@@ -65,20 +65,21 @@ public final class RaftMetrics {
     }
 
     private void registerElections(Metrics metrics) {
-        metrics.counter("mure_raft_elections_total", "Elections in which this manager stood, won or not.",
+        metrics.counter("mure_raft_elections_total", "Elections that this manager started, whether it won or not.",
                 stats::elections);
         metrics.counter("mure_raft_election_timeouts_total",
-                "Elections in which this manager stood and too few answered in time.", stats::electionTimeouts);
+                "Elections that this manager started and that timed out.", stats::electionTimeouts);
         metrics.counter("mure_raft_leader_changes_total",
-                "Times that this manager came to know of a leader, itself included.", member::leaderChanges);
+                "Leader changes seen by this manager, including its own elections.", member::leaderChanges);
     }
 
     private void registerLog(Metrics metrics) {
         metrics.summary("mure_raft_log_sync_seconds",
-                "Time that it took to force the log to disk (fsync): quantiles of the last minutes.",
+                "Duration of log fsyncs: quantiles over the last few minutes.",
                 callback -> collectSummary(stats.logSync(), callback));
         metrics.summary("mure_raft_log_append_seconds",
-                "Time from handing an entry to this manager's log until it is on its disk: quantiles of the last minutes.",
+                "Time from appending a log entry until it is on this manager's disk: quantiles over the last few"
+                + " minutes.",
                 callback -> collectSummary(stats.logAppend(), callback));
     }
 

@@ -16,11 +16,11 @@ public final class RequestMetrics implements CallLogger.Listener {
 
     /** Registers the metrics. */
     public RequestMetrics(Metrics metrics) {
-        calls = metrics.counter("mure_calls_total", "Calls of the APIs that ended, by method and gRPC status.",
+        calls = metrics.counter("mure_calls_total", "Completed API calls, by method and gRPC status.",
                 "method",
                 "code");
         latency = metrics.latency("mure_call_seconds",
-                "Time from the whole request until the end of its answer, for calls that answer once.", "method");
+                "Duration of unary calls, from the end of the request to the end of the response.", "method");
     }
 
     @Override

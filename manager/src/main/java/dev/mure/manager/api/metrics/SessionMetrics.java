@@ -11,12 +11,12 @@ public final class SessionMetrics {
     public static void register(Metrics metrics, Dispatcher dispatcher) {
         metrics.gauge("mure_agent_sessions", "Agents that have a session with this manager.",
                 dispatcher::sessionCount);
-        metrics.gauge("mure_agent_streams", "Streams of agents that are open, with or without a session.",
+        metrics.gauge("mure_agent_streams", "Open agent streams, with or without a session.",
                 dispatcher::streamCount);
         metrics.counter("mure_agent_sessions_opened_total", "Sessions that agents opened with this manager.",
                 dispatcher::openedSessions);
         metrics.gauge("mure_agent_reports_waiting",
-                "Sessions of which something was reported that the leader has not committed yet.",
+                "Sessions with reports that the leader has not committed yet.",
                 dispatcher::pendingReportCount);
     }
 }

@@ -37,7 +37,7 @@ public final class StateMetrics {
 
     /** Registers the metrics of the state's contents. */
     public static void register(Metrics metrics, Supplier<ClusterState> state) {
-        metrics.gauge("mure_state_index", "Transactions that the applied state has seen.",
+        metrics.gauge("mure_state_index", "Transactions applied to the state.",
                 () -> (double) state.get().index());
         metrics.gauges("mure_state_objects", "Objects in the applied state, by kind.", "kind",
                 callback -> collectObjects(state.get(), callback));
@@ -51,17 +51,17 @@ public final class StateMetrics {
                         "ROLLOUT_STATE_", callback));
         metrics.gauges("mure_service_desired_tasks", "Tasks that a service should have.", "service",
                 callback -> collectDesiredTasks(state.get(), callback));
-        metrics.gauges("mure_service_running_tasks", "Tasks of a service that run.", "service",
+        metrics.gauges("mure_service_running_tasks", "Running tasks of a service.", "service",
                 callback -> collectPerService(state.get(), ServiceViews::runningTasks, callback));
     }
 
     /** Registers the disk usage metrics. Values that cannot be read are omitted. */
     public static void registerDisk(Metrics metrics, RaftMember member) {
-        diskGauge(metrics, "mure_raft_log_bytes", "Size of the log's files, with what is allocated in advance.", member,
+        diskGauge(metrics, "mure_raft_log_bytes", "Size of the log files, including preallocated space.", member,
                 usage -> OptionalDouble.of((double) usage.logBytes()));
         snapshotGauge(metrics, "mure_snapshot_bytes", "Size of the newest snapshot.", member,
                 DiskUsage.Snapshot::bytes);
-        snapshotGauge(metrics, "mure_snapshot_index", "Log index up to which the newest snapshot reaches.", member,
+        snapshotGauge(metrics, "mure_snapshot_index", "Last log index included in the newest snapshot.", member,
                 DiskUsage.Snapshot::logIndex);
         snapshotGauge(metrics, "mure_snapshot_timestamp_seconds", "When the newest snapshot was written, Unix time.",
                 member,

@@ -29,7 +29,7 @@ public final class UsageMetrics {
                 ServiceUsage::getUsage);
         registerTotals(metrics, "node", usage.getNodesList(), NodeUsage::getNodeName, NodeUsage::getUsage);
         registerByName(metrics, "mure_node_unmeasured_tasks",
-                "Tasks that are in no sum, since their node did not tell.",
+                "Tasks excluded from the totals because their node reported no usage.",
                 "node", usage.getUnmeasuredList(), UnmeasuredNode::getNodeName, UnmeasuredNode::getTasks);
         return metrics;
     }
@@ -40,7 +40,7 @@ public final class UsageMetrics {
         metrics.gauges("mure_task_memory_bytes", "Memory that a task uses.", TASK_LABELS,
                 callback -> tasks
                         .forEach(task -> callback.call((double) task.getUsage().getMemoryBytes(), labels(task))));
-        metrics.counters("mure_task_cpu_seconds_total", "Processor time of a task since it started.", TASK_LABELS,
+        metrics.counters("mure_task_cpu_seconds_total", "CPU time of a task since it started.", TASK_LABELS,
                 callback -> tasks.forEach(task -> callback.call(task.getCpuNanos() / NANOS_PER_SECOND, labels(task))));
         return metrics;
     }

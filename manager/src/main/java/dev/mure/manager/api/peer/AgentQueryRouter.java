@@ -38,7 +38,7 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
                     .getAnswer();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
-                throw new InterruptedException("asking node " + nodeId);
+                throw new InterruptedException("querying node " + nodeId);
             }
             throw e.getStatus().asException();
         }

@@ -190,7 +190,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
 
     private static void requireSelf(String nodeId) throws RejectedException {
         RequestChecks.require(Caller.current().isNode(nodeId),
-                "a manager speaks for itself only, not for " + SpecValidation.quote(nodeId));
+                "a manager may act only for itself, not for " + SpecValidation.quote(nodeId));
     }
 
     private void requireSameCluster(String requestedClusterId, String verb) throws RejectedException {
@@ -224,7 +224,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                     "the manager has the data keys up to "
                             + request.getDataKeyId() + ", the cluster is at " + newestKeyId
-                            + ": it has to get them first");
+                            + ": it must fetch the missing keys first");
         }
     }
 

@@ -71,7 +71,7 @@ public final class AgentStreams {
             return call.call.get(RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             throw Status.UNAVAILABLE
-                    .withDescription("node " + task.getNodeId() + " does not reach this manager at " + ownAddress())
+                    .withDescription("node " + task.getNodeId() + " can't reach this manager at " + ownAddress())
                     .withCause(e)
                     .asException();
         } catch (ExecutionException e) {
@@ -96,7 +96,7 @@ public final class AgentStreams {
                 String id = call.read(RESPONSE_TIMEOUT).map(AgentStreamMessage::getStreamId).orElse("");
                 PendingStream pending = pendingStreams.get(id);
                 if (pending == null || !caller.isNode(pending.nodeId) || !pending.call.complete(call)) {
-                    call.fail(Status.NOT_FOUND.withDescription("nobody waits for this stream").asException());
+                    call.fail(Status.NOT_FOUND.withDescription("no request is waiting for this stream").asException());
                 }
             } catch (StatusException e) {
                 call.fail(e);

@@ -61,7 +61,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     public Optional<I> read(Duration timeout) throws StatusException, InterruptedException {
         Optional<I> next = received.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
         if (next == null) {
-            throw Status.DEADLINE_EXCEEDED.withDescription("nothing came within " + timeout.toMillis() + " ms")
+            throw Status.DEADLINE_EXCEEDED.withDescription("no message received within " + timeout.toMillis() + " ms")
                     .asException();
         }
         return consume(next);
@@ -98,7 +98,7 @@ public final class BlockingCall<I, O> implements StreamObserver<I> {
     }
 
     private static StatusException cancelled() {
-        return Status.CANCELLED.withDescription("the other end has gone").asException();
+        return Status.CANCELLED.withDescription("the peer disconnected").asException();
     }
 
     /** Completes the call successfully, unless it has already ended. */

@@ -80,7 +80,7 @@ public final class TaskCommands {
                 StreamRequest request = client.read(FIRST_REQUEST_TIMEOUT)
                         .flatMap(parseStart)
                         .orElseThrow(() -> Status.INVALID_ARGUMENT
-                                .withDescription("the first request has to say what is wanted")
+                                .withDescription("the first request must be a start message")
                                 .asException());
                 Task task = tasks.find(request.target);
                 log.info("{} {} in task {} of {}", caller.describe(), request.description, task.getId(),

@@ -89,7 +89,7 @@ public final class TaskLogs {
         BlockingCall<Void, ReadLogsResponse> client = BlockingCall.serverStreaming(out);
         if (!readerPermits.tryAcquire()) {
             client.fail(Status.RESOURCE_EXHAUSTED
-                    .withDescription("this manager has " + Limits.LOG_READERS + " readers of logs: ask another one")
+                    .withDescription("this manager has " + Limits.LOG_READERS + " log readers: use another manager")
                     .asException());
             return;
         }
@@ -241,7 +241,7 @@ public final class TaskLogs {
             String node = snapshot.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
             String message = taskSpecific
                     ? taskName(snapshot, task) + "@" + node + ": " + reason
-                    : "node " + node + " can't be reached: what its tasks write is missing";
+                    : "node " + node + " can't be reached: the output of its tasks is missing";
             reportProblem(message);
         }
 

@@ -44,7 +44,7 @@ public record GrpcTermProbe(StateFeed feed, ManagerChannels channels) implements
             }
             return response;
         } catch (StatusRuntimeException e) {
-            throw new IOException(address + " did not tell its term: " + e.getStatus(), e);
+            throw new IOException(address + " did not report its term: " + e.getStatus(), e);
         }
     }
 }

@@ -24,8 +24,8 @@ final class QuorumLoss {
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
     private static final String ADVICE =
-            "more than half must be online: start them again, or, only if they are gone for good,"
-                    + " make a new cluster of one that is left with 'mure manager recover'";
+            "more than half must be online: start them again, or, only if they are gone for good, recover the"
+                + " cluster from a remaining one with 'mure manager recover'";
 
     private QuorumLoss() {}
 

@@ -103,7 +103,7 @@ public final class RaftMembership implements Membership {
             PeerService.requireUpToDate(pending, request, RejectedException.Kind.INVALID);
             if (pending.isWorker(request.getNodeId())) {
                 throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                        "node " + request.getNodeId() + " was made a worker meanwhile");
+                        "node " + request.getNodeId() + " was demoted in the meantime");
             }
             List<Mutation> mutations = new ArrayList<>();
             Optional<Node> existing = pending.node(request.getNodeId());

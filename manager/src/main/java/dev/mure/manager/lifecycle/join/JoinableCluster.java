@@ -47,7 +47,7 @@ public final class JoinableCluster {
 
     /** Requests the cluster's description, retrying until a manager responds or the timeout elapses. */
     public DescribeClusterResponse describe(Duration timeout) throws StartupException, InterruptedException {
-        return callWithRetry("asking for the cluster", timeout, new CompletableFuture<>(),
+        return callWithRetry("querying the cluster", timeout, new CompletableFuture<>(),
                 stub -> stub.describeCluster(DescribeClusterRequest.getDefaultInstance()));
     }
 
@@ -62,7 +62,7 @@ public final class JoinableCluster {
             CompletableFuture<FatalReason> fatalError)
             throws StartupException, InterruptedException {
         GetDataKeysRequest keysRequest = GetDataKeysRequest.newBuilder().setClusterId(request.getClusterId()).build();
-        callWithRetry("asking to be admitted", timeout, fatalError, stub -> {
+        callWithRetry("requesting admission", timeout, fatalError, stub -> {
             Optional<GetDataKeysResponse> response = fetchDataKeys(stub, keysRequest);
             if (response.isPresent()) {
                 storeDataKeys(response.get(), keys);
@@ -106,7 +106,7 @@ public final class JoinableCluster {
                     return attempt.run(PeerGrpc.newBlockingStub(channels.to(address))
                             .withDeadlineAfter(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
                 } catch (IOException e) {
-                    throw new StartupException("the data keys can't be kept: " + Statuses.message(e));
+                    throw new StartupException("can't store the data keys: " + Statuses.message(e));
                 } catch (StatusRuntimeException e) {
                     if (isPermanent(e.getStatus())) {
                         throw new StartupException(address + " refuses: " + e.getStatus().getDescription());

@@ -92,7 +92,7 @@ public final class ManagerEnrolment {
             try {
                 return join(token.get(), REISSUE_TIMEOUT);
             } catch (StartupException e) {
-                log.info("No other certificate for the join token yet: {}", Statuses.message(e));
+                log.info("Failed to obtain a new certificate with the join token: {}", Statuses.message(e));
             }
         }
         return stored;
@@ -140,13 +140,13 @@ public final class ManagerEnrolment {
     }
 
     public static StartupException noClusterError(Path directory) {
-        return new StartupException(directory + " belongs to no cluster yet: add --init to make a new one, or --join"
-                + " HOST:PORT and --token TOKEN to join one");
+        return new StartupException(directory + " belongs to no cluster yet: add --init to create one, or --join HOST:PORT and --token"
+                + " TOKEN to join one");
     }
 
     private static StartupException workerDirectoryError(Path directory, NodeIdentity worker) {
         return new StartupException(
-                directory + " is that of a worker of cluster " + worker.clusterId() + ": run 'mure node"
+                directory + " belongs to a worker of cluster " + worker.clusterId() + ": run 'mure node"
                         + " promote " + worker.nodeId()
                         + "' on a manager, and add --join HOST:PORT here with that manager's address");
     }

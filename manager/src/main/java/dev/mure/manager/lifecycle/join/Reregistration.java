@@ -39,7 +39,8 @@ public final class Reregistration {
                 }
                 registrar.register();
             } catch (StartupException e) {
-                log.warn("The cluster lists this manager as it was at an earlier start, until it is started again: {}",
+                log.warn("Re-registration failed; the cluster keeps this manager's previous details until its next"
+                + " start: {}",
                         e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

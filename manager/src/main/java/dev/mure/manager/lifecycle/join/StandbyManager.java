@@ -81,7 +81,7 @@ public final class StandbyManager {
      */
     public Credentials awaitPromotion() throws StartupException, IOException, InterruptedException {
         if (managers.isEmpty()) {
-            throw new StartupException("--standby needs a manager to ask: add --join HOST:PORT");
+            throw new StartupException("--standby needs a manager to contact: add --join HOST:PORT");
         }
         NodeTls tls = new NodeTls(obtainCredentials());
         try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
@@ -111,14 +111,14 @@ public final class StandbyManager {
             boolean promoted = false;
             if (response.isPresent()) {
                 if (response.get().getStanding().getLeaving()) {
-                    throw new StartupException("this node leaves the swarm");
+                    throw new StartupException("this node is leaving the swarm");
                 }
                 updateManagers(response.get().getManagerAddressesList());
                 var desired = DesiredCredentialsCall.parse(response.get().getStanding());
                 desired.ifPresent(renewal::setDesired);
                 promoted = desired.filter(credentials -> credentials.role() == NodeRole.MANAGER).isPresent();
                 if (promoted && desired.orElseThrow().isSatisfiedBy(tls.credentials())) {
-                    log.info("This node was made a manager");
+                    log.info("Node promoted to manager");
                     return tls.credentials();
                 }
             }
@@ -146,7 +146,7 @@ public final class StandbyManager {
                 if (code == Status.Code.PERMISSION_DENIED || code == Status.Code.NOT_FOUND) {
                     throw new StartupException(manager + " refuses: " + e.getStatus().getDescription());
                 }
-                log.debug("{} does not know what this node is to be: {}", manager, e.getMessage());
+                log.debug("Failed to get this node's desired role from {}: {}", manager, e.getMessage());
             }
         }
         return Optional.empty();
@@ -158,7 +158,7 @@ public final class StandbyManager {
             try {
                 file.write(new StandbyFile.Contents(managers, file.read().demoted()));
             } catch (IOException e) {
-                log.warn("After a restart this node will not know of today's managers: {}", e.toString());
+                log.warn("Failed to save the current manager addresses for the next start: {}", e.toString());
             }
         }
     }
@@ -182,7 +182,7 @@ public final class StandbyManager {
         Optional<Credentials> found = credentialFile.read();
         while (found.isEmpty()) {
             if (!announced) {
-                log.info("No certificate yet: waiting for an agent that joins with the directory {}", directory.path());
+                log.info("No certificate yet: waiting for an agent to join with data directory {}", directory.path());
                 announced = true;
             }
             Thread.sleep(POLL_INTERVAL);

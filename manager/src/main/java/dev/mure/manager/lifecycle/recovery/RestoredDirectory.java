@@ -59,10 +59,10 @@ public final class RestoredDirectory {
      */
     public void requireEmpty() throws StartupException, IOException {
         if (Files.exists(path) && !Files.isDirectory(path)) {
-            throw new StartupException(path + " is no directory");
+            throw new StartupException(path + " is not a directory");
         }
         if (!listEntries().isEmpty()) {
-            throw new StartupException(path + " is not empty: name a fresh directory with --data-dir");
+            throw new StartupException(path + " is not empty: specify an empty directory with --data-dir");
         }
     }
 
@@ -89,7 +89,7 @@ public final class RestoredDirectory {
         DataDirectory directory = DataDirectory.open(path);
         Optional<FileLock> lock = directory.lock("manager");
         if (lock.isEmpty()) {
-            throw new StartupException("another process is at work on " + path);
+            throw new StartupException("another process is using " + path);
         }
         try (FileLock _ = lock.get()) {
             String clusterId = saved.cluster().map(Cluster::getId).orElseThrow();

@@ -57,8 +57,7 @@ public final class AdvertisedAddress {
     public static Optional<String> parseHost(String option, Optional<String> value) throws UsageException {
         if (value.isPresent() && NodeAddress.parseHost(value.get()).isEmpty()) {
             throw new UsageException(
-                    option + " " + value.get() + " is no host: give a name or an address without a"
-                            + " port, for example 10.0.0.1");
+                    option + " " + value.get() + " is not a valid host: give a name or an address without a port, for example 10.0.0.1");
         }
         return value.flatMap(NodeAddress::parseHost);
     }
@@ -84,12 +83,11 @@ public final class AdvertisedAddress {
         try {
             if (InetAddress.getByName(host).isAnyLocalAddress()) {
                 throw new UsageException(
-                        "--advertise " + host + " stands for all addresses: name the one at which the"
-                                + " other machines reach this one");
+                        "--advertise " + host + " is a wildcard address: specify the address at which the other machines reach this one");
             }
         } catch (UnknownHostException e) {
             throw new UsageException(
-                    "--advertise " + host + " is not known on this machine: give an address or a name that is");
+                    "--advertise " + host + " can't be resolved on this machine: give an address or a resolvable name");
         }
     }
 

@@ -26,7 +26,7 @@ public final class ListeningPorts {
     private static void requireFree(String host, String option, int port) throws StartupException {
         InetSocketAddress address = new InetSocketAddress(host, port);
         if (address.isUnresolved()) {
-            throw new StartupException("can't listen on " + host + ": it is not known on this machine");
+            throw new StartupException("can't listen on " + host + ": unknown host or address on this machine");
         }
         try (ServerSocketChannel channel = ServerSocketChannel.open()) {
             // Ignore the TIME_WAIT sockets of a manager that has just exited.
@@ -34,7 +34,7 @@ public final class ListeningPorts {
             channel.bind(address);
         } catch (IOException e) {
             throw new StartupException("can't listen on port " + port + " of " + host + " (" + e.getMessage()
-                    + "): end what uses it, perhaps another manager, or name another one with " + option);
+                    + "): stop the process that uses it, perhaps another manager, or choose another port with " + option);
         }
     }
 }

@@ -113,27 +113,28 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         }
         if (socketGroup.isPresent() && socket.isEmpty()) {
             throw new UsageException(
-                    "--socket-group " + socketGroup.get() + " has no effect in the data directory, which"
-                            + " only its owner may enter: add --socket PATH, for example /run/mure.sock");
+                    "--socket-group " + socketGroup.get() + " has no effect in the data directory, which only its owner can access: add --socket"
+                + " PATH, for example /run/mure.sock");
         }
         if (init && standby) {
-            throw new UsageException("--init makes a new cluster and --standby waits in one: give one of them");
+            throw new UsageException("--init creates a new cluster and --standby waits in an existing one: use only one");
         }
         if (init && !join.isEmpty()) {
-            throw new UsageException("--init makes a new cluster and --join joins one: give one of them");
+            throw new UsageException("--init creates a new cluster and --join joins an existing one: use only one");
         }
         if (autolock && !init) {
-            throw new UsageException("--autolock is for a new cluster and goes with --init: 'mure swarm update"
-                    + " --autolock=true' turns it on in one that is there");
+            throw new UsageException("--autolock is for a new cluster and requires --init: 'mure swarm update"
+                + " --autolock=true' enables it in an existing cluster");
         }
         if (certificateNames.size() > MAX_CERTIFICATE_NAMES) {
             throw new UsageException("--certificate-name is given " + certificateNames.size()
-                    + " times: a certificate takes " + MAX_CERTIFICATE_NAMES);
+                    + " times: the maximum is " + MAX_CERTIFICATE_NAMES);
         }
         for (String host : certificateNames) {
             if (!ServerNames.isValidHost(host)) {
                 throw new UsageException("--certificate-name " + host
-                        + " is no host: give a name or an address without a port, for example manager1.example.org");
+                        + " is not a valid host: give a name or an address without a port, for example"
+                + " manager1.example.org");
             }
         }
         for (String address : join) {

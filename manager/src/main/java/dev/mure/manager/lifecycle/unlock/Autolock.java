@@ -54,7 +54,7 @@ public final class Autolock implements AutoCloseable {
             }
             return true;
         } catch (IOException e) {
-            log.error("The data keys are not locked as they should be: {}", e.toString());
+            log.error("Failed to apply the autolock setting to the data keys: {}", e.toString());
             return false;
         }
     }

@@ -61,7 +61,7 @@ final class UnlockServer {
         try {
             return unlocked.get();
         } catch (ExecutionException e) {
-            throw new IllegalStateException("nobody fails it", e);
+            throw new IllegalStateException("the unlock future never completes exceptionally", e);
         } finally {
             boolean stopping = !Runtime.getRuntime().removeShutdownHook(shutdownHook);
             if (!stopping) {

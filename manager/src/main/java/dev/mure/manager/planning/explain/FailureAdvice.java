@@ -35,7 +35,7 @@ final class FailureAdvice {
         Service service = state.service(failed.getServiceId()).orElseGet(Service::getDefaultInstance);
         return specificAdvice(problem, failed, service)
                 .orElseGet(
-                        () -> new Advice("wait for the next try; the agent's log on " + nodeName(failed) + " says more",
+                        () -> new Advice("wait for the next attempt; the agent's log on " + nodeName(failed) + " has details",
                                 "journalctl -u mure-agent"));
     }
 
@@ -46,36 +46,37 @@ final class FailureAdvice {
         String registry = RegistryName.of(spec.getContainer().getImage());
         return Optional.ofNullable(switch (problem) {
             case REGISTRY_LOGIN_MISSING,
-                    REGISTRY_LOGIN_REFUSED -> new Advice("log in where you run this, and send the login along",
+                    REGISTRY_LOGIN_REFUSED -> new Advice("log in on this machine, and send the credentials to the swarm",
                             RegistryName.loginCommand(registry) + " && " + update
                                     + "--with-registry-auth " + name);
             case REGISTRY_BUSY ->
-                    new Advice("wait: it is asked again by itself, and what runs goes on; some give more to those who"
-                            + " log in and send the login along with 'mure service update --with-registry-auth " + name
+                    new Advice("wait: the pull is retried automatically, and running tasks are unaffected; some"
+                + " registries raise the limit if you log in and send the credentials with 'mure service"
+                + " update --with-registry-auth " + name
                             + "'", "");
             case REGISTRY_UNREACHABLE ->
-                    new Advice("wait; if it is there, see on " + nodeName(failed) + " what keeps them apart",
+                    new Advice("wait; if the registry is up, check on " + nodeName(failed) + " why it is unreachable",
                             "docker pull " + ShellQuoting.quote(spec.getContainer().getImage()));
             case REGISTRY_WITHOUT_TLS -> new Advice(
                     "give the registry a certificate, or on every node add \"insecure-registries\": [\"" + registry
                             + "\"] to /etc/docker/daemon.json and reload the engine",
                     "systemctl reload docker");
             case REGISTRY_UNTRUSTED -> new Advice(
-                    "on every node, install the certificate of the registry's authority; 'insecure-registries' in"
-                            + " /etc/docker/daemon.json skips the check instead",
+                    "on every node, install the registry's CA certificate; 'insecure-registries' in"
+                + " /etc/docker/daemon.json skips the check instead",
                     "install -D -m 644 FILE " + ShellQuoting.quote("/etc/docker/certs.d/" + registry + "/ca.crt"));
-            case SHM_FULL -> new Advice("its output says that /dev/shm is full: give it more",
+            case SHM_FULL -> new Advice("its output says that /dev/shm is full: increase its size",
                     update + "--shm-size " + formatBytes(2 * SharedMemory.size(spec.getContainer())) + ' ' + name);
             case DISK_FULL -> hasEngine(failed)
-                    ? new Advice("make room on " + nodeName(failed) + ", for example there with",
+                    ? new Advice("free disk space on " + nodeName(failed) + ", for example with this command",
                             "docker image prune --all")
-                    : new Advice("make room on " + nodeName(failed) + "; there this says which disk is full", "df -h");
+                    : new Advice("free disk space on " + nodeName(failed) + "; run this there to see which disk is full", "df -h");
             case PORT_TAKEN_BY_OTHERS -> spec.getPortsList()
                     .stream()
                     .filter(port -> port.getPublishedPort() != 0)
                     .findFirst()
                     .map(port -> new Advice(
-                            "end the program on " + nodeName(failed) + " that has the port, or publish another",
+                            "stop the process on " + nodeName(failed) + " that uses the port, or publish another",
                             portAdvice.moveCommand(port, name)))
                     .orElse(null);
             case MOUNT_REFUSED -> spec.getContainer()
@@ -83,10 +84,10 @@ final class FailureAdvice {
                     .stream()
                     .filter(mount -> mount.getType() == Mount.Type.BIND)
                     .findFirst()
-                    .map(mount -> new Advice("on " + nodeName(failed) + ", make the directory",
+                    .map(mount -> new Advice("on " + nodeName(failed) + ", create the directory",
                             "mkdir -p " + ShellQuoting.quote(mount.getSource())))
                     .orElseGet(
-                            () -> new Advice("mend the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));
+                            () -> new Advice("fix the mount", update + "--mount-rm TARGET --mount-add MOUNT " + name));
             case VOLUME_DIFFERS -> spec.getContainer()
                     .getMountsList()
                     .stream()
@@ -99,35 +100,36 @@ final class FailureAdvice {
                                     + ' ' + name))
                     .orElse(null);
             case FILE_MISSING ->
-                    new Advice("make it again, then have the service refer to the new one",
+                    new Advice("create it again, then update the service to use the new one",
                             recreateFileCommand(failed, name));
             case OUT_OF_MEMORY -> memoryAdvice(spec, name);
             case PROGRAM_KILLED -> new Advice(
-                    "if it was the machine, the kernel's log on " + nodeName(failed) + " names what it killed",
+                    "if the machine ran out of memory, the kernel log on " + nodeName(failed) + " shows the killed process",
                     "journalctl -k | grep -i 'out of memory'");
             case IMAGE_MISSING, COMMAND_MISSING, EXEC_FORMAT_ERROR, UNHEALTHY, PROGRAM_ENDED ->
                     rollbackAdvice(service, failed).orElseGet(() -> switch (problem) {
-                        case IMAGE_MISSING -> new Advice("push that image, or name one that the registry has",
+                        case IMAGE_MISSING -> new Advice("push that image, or specify one that the registry has",
                                 update + "--image IMAGE " + name)
                                 .withAction(Action.Kind.UPDATE_IMAGE, service);
                         case COMMAND_MISSING ->
-                                new Advice("name a command that the image has",
+                                new Advice("specify a command that exists in the image",
                                         update + "--entrypoint COMMAND " + name);
                         case EXEC_FORMAT_ERROR -> new Advice("build the image and its programs for "
                                 + state.node(failed.getNodeId())
                                         .map(node -> Platforms.formatNodePlatforms(List.of(node)))
                                         .orElse("the node's platform")
-                                + " ('docker build --platform'), and begin its scripts with #!",
+                                + " ('docker build --platform'), and start its scripts with #!",
                                 update + "--image IMAGE " + name)
                                 .withAction(Action.Kind.UPDATE_IMAGE, service);
                         case UNHEALTHY -> new Advice(
                                 peerHint(service, spec)
-                                        + "mend what the check found; if the program only takes long to start, give it time",
+                                        + "fix the cause of the failed health check; if the program is just slow to start,"
+                + " give it more time",
                                 update + "--health-start-period 1m " + name);
                         default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
-                                ? new Advice("if it is there to end, say so; else mend what makes it end",
+                                ? new Advice("if it is meant to exit, change the restart condition; otherwise fix what makes it exit",
                                         update + "--restart-condition on-failure " + name)
-                                : new Advice("mend what its last words say, in the image or in its options",
+                                : new Advice("fix the error in its last output, in the image or the service's options",
                                         update + "--image IMAGE " + name)
                                         .withAction(Action.Kind.UPDATE_IMAGE, service);
                     });
@@ -144,7 +146,7 @@ final class FailureAdvice {
         boolean hasSeveralTasks = service.hasGlobal() || service.getReplicated().getReplicas() > 1;
         return hasSeveralTasks && !TaskNetworks.of(spec).isEmpty()
                 ? "if the tasks must find each other first, have them call " + name + ".1, " + name + ".2 and so on: "
-                        + name + " and tasks." + name + " lead to healthy tasks only; else "
+                        + name + " and tasks." + name + " resolve to healthy tasks only; otherwise "
                 : "";
     }
 
@@ -157,7 +159,7 @@ final class FailureAdvice {
     private Optional<Advice> rollbackAdvice(Service service, Task failed) {
         return failed.getRevision() == service.getRevision()
                 ? Rollback.target(state, service)
-                        .map(target -> new Advice("go back to revision " + target.getNumber() + ", which worked",
+                        .map(target -> new Advice("roll back to revision " + target.getNumber() + ", which worked",
                                 "mure service rollback " + service.getName())
                                 .withAction(Action.Kind.ROLL_BACK, service))
                 : Optional.empty();
@@ -166,9 +168,9 @@ final class FailureAdvice {
     private static Advice memoryAdvice(TaskSpec spec, String service) {
         long limit = spec.getResources().getLimits().getMemoryBytes();
         return limit > 0
-                ? new Advice("give it more",
+                ? new Advice("raise the memory limit",
                         "mure service update --limit-memory " + formatBytes(2 * limit) + ' ' + service)
-                : new Advice("reserve what it needs, so that it goes where there is room",
+                : new Advice("reserve the memory it needs, so that it is scheduled on a node with enough capacity",
                         "mure service update --reserve-memory BYTES " + service);
     }
 

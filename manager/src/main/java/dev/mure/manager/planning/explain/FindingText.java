@@ -79,7 +79,7 @@ final class FindingText {
         return switch (cause) {
             case Cause.Leaderless(ProblemKind _, String description) -> description;
             case Cause.RootNotValid(String validity) -> "its root certificate is good from " + validity
-                    + " and not now: a clock was wrong when it was made";
+                    + " and not now: a clock was wrong when it was created";
             case Cause.UnreachableManager(Node _, var since) ->
                     "its manager does not answer since " + since.truncatedTo(ChronoUnit.SECONDS);
             case Cause.UnavailableNode(Node _, NodeUnavailability reason) -> reason.description();
@@ -90,9 +90,10 @@ final class FindingText {
                             + ") takes what is meant for other nodes"
                             + (networks.isEmpty() ? "" : " in " + namesOf("network", networks));
             case Cause.OutdatedNetwork(Node _, String network, var _) -> "network " + network
-                    + " has to be made anew, as soon as nothing is in it: its container engine closes it to other nodes";
+                    + " has to be made anew, as soon as it is empty: its container engine blocks traffic from other"
+                + " nodes";
             case Cause.AvoidedNode(Node _, var service, Task _) ->
-                    "avoided by " + service.getName() + " for a while: it fails there again and again";
+                    "avoided by " + service.getName() + " for a while: it fails there repeatedly";
             case Cause.Unschedulable(ProblemKind _, Task task, var _) -> task.getStatus().getError();
             case Cause.DataUnavailable(Task task, var _) -> task.getStatus().getError();
             case Cause.DataInUse(Task task, var _) -> taskProblems.dataWaitReason(task).orElseThrow();
@@ -137,14 +138,13 @@ final class FindingText {
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()
                     : port.nodes().stream().map(failure -> failure.node().getName() + ": " + failure.reason()).toList();
-            case Cause.RootNotValid _ -> List.of("nodes go on to trust each other; curl and other programs don't trust"
-                    + " managers");
+            case Cause.RootNotValid _ -> List.of("nodes still trust each other; curl and other programs don't trust managers");
             case Cause.Draining(Node _, var tasks) -> tasks.stream()
                     .map(remaining -> SlotName.of(state, remaining.task()) + ": " + remaining.reason()
                             + remaining.blockedBy().map(blockedBy -> ": " + summary(blockedBy)).orElse(""))
                     .toList();
             case Cause.OutdatedNetwork(Node _, String _, var tasks) -> List.of("in it: " + (tasks.isEmpty()
-                    ? "containers that are no tasks"
+                    ? "containers that are not tasks"
                     : String.join(", ", truncate(tasks.stream().map(task -> SlotName.of(state, task)).toList()))));
             case Cause.AvoidedNode(Node _, var _, Task failed) ->
                     List.of(SlotName.of(state, failed) + ": " + failed.getStatus().getError());
@@ -210,7 +210,7 @@ final class FindingText {
             case OLDER_AGENT -> "its agent is older: " + version(node);
             case VOLUME -> "a volume of that name is being removed there";
             case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
-            case MAX_REPLICAS -> "it has as many tasks of the service as it may have";
+            case MAX_REPLICAS -> "it already has the service's maximum replicas per node";
             case CONSTRAINTS, PLATFORM, UNSUPPORTED, HOST_PORT, NETWORK, ADDRESS ->
                     String.join("; ", rejected.reasons());
         };
@@ -222,13 +222,13 @@ final class FindingText {
 
     private static String version(Node node) {
         String version = node.getDescription().getMureVersion();
-        return version.isEmpty() ? "it does not say its version" : "Mure " + version;
+        return version.isEmpty() ? "it does not report its version" : "Mure " + version;
     }
 
     /** Points to the full log of a failed job, because its last lines are often only the end of a stack trace. */
     private Optional<String> fullLogHint(Task task) {
         return state.service(task.getServiceId()).filter(Service::hasJob)
-                .map(job -> "whole log: mure service logs " + job.getName());
+                .map(job -> "full log: mure service logs " + job.getName());
     }
 
     /** Lists how often the slot failed on each node, and further details on this kind of failure. */
@@ -250,12 +250,12 @@ final class FindingText {
             lines.add(memoryDetail(failed));
         }
         if (problem == ProblemKind.PROGRAM_KILLED) {
-            lines.add("exit code 137 is SIGKILL: somebody sent it, or the machine ran out of memory");
+            lines.add("exit code 137 is SIGKILL: it was killed, or the machine ran out of memory");
         }
         FailingNodes.of(state, failed.getServiceId(), failed.getRevision(), nowMillis)
                 .stream()
                 .sorted()
-                .map(node -> nodeName(node) + " is avoided for a while: the service fails there again and again")
+                .map(node -> nodeName(node) + " is avoided for a while: the service fails there repeatedly")
                 .forEach(lines::add);
         return lines;
     }

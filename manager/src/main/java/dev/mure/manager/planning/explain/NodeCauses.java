@@ -125,14 +125,14 @@ final class NodeCauses {
                 slot.otherTasks(task).stream().filter(other -> EffectiveTaskState.holdsSlot(state, other)).findFirst();
         Optional<Cause> blockedBy = successor.flatMap(_ -> slotCauses.of(slot));
         if (blockedBy.isPresent()) {
-            return new Cause.RemainingTask(task, "the task that is to take its place does not run", blockedBy);
+            return new Cause.RemainingTask(task, "its replacement task is not running", blockedBy);
         }
         boolean successorStarting = successor
                 .filter(next -> TaskStates.isBefore(next.getStatus().getState(), TaskState.TASK_STATE_READY)
                         || next.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .isPresent();
         return successorStarting
-                ? new Cause.RemainingTask(task, "the task that is to take its place is being started", Optional.empty())
+                ? new Cause.RemainingTask(task, "its replacement task is starting", Optional.empty())
                 : state.service(task.getServiceId())
                         .map(service -> explainDelayedEviction(service, task))
                         .orElseGet(() -> new Cause.RemainingTask(task, "is stopping", Optional.empty()));
@@ -143,7 +143,7 @@ final class NodeCauses {
         boolean movedByRollout = state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
                 && !new CurrentSpec(state, service).isUpToDate(task);
         if (movedByRollout) {
-            return new Cause.RemainingTask(task, "the update that is under way moves it", Optional.empty());
+            return new Cause.RemainingTask(task, "the update in progress moves it", Optional.empty());
         }
         if (new DisruptionBudget(state, service, allSlots, nowMillis).remaining() > 0) {
             return new Cause.RemainingTask(task, "waits for its turn", Optional.empty());

@@ -32,18 +32,18 @@ final class PauseText {
             case PAUSE_CAUSE_NO_PROGRESS -> "paused: no slot got good within the progress deadline of "
                     + TimeText.of(rollout.getPolicy().getProgressDeadline()) + lastFailure(rollout) + ": "
                     + advice(rollout);
-            case PAUSE_CAUSE_REQUEST -> "paused by request: resume to go on";
-            case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to go on";
+            case PAUSE_CAUSE_REQUEST -> "paused by request: resume to continue";
+            case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to continue";
             case PAUSE_CAUSE_STAGE ->
                     "stage: " + healthySlots(rollout)
-                            + " slots are done: resume to go on to the next, promote to go on to the end";
-            case PAUSE_CAUSE_STEP -> "step: the slots asked for are done: step again or resume to go on";
+                            + " slots are done: resume to continue to the next stage, or promote to finish";
+            case PAUSE_CAUSE_STEP -> "step: the requested slots are done: step again or resume to continue";
             case PAUSE_CAUSE_UNSPECIFIED, UNRECOGNIZED -> "paused: " + rollout.getMessage();
         };
     }
 
     private static String advice(Rollout rollout) {
-        return RolloutStates.isRollback(rollout) ? "update or resume" : "update to a mended image, resume or roll back";
+        return RolloutStates.isRollback(rollout) ? "update or resume" : "update to a fixed image, resume or roll back";
     }
 
     private static long healthySlots(Rollout rollout) {
@@ -68,6 +68,6 @@ final class PauseText {
     /** Describes the time left until the canary is promoted automatically. */
     String describeCanary(Rollout rollout) {
         return "canary: promoted in " + TimeText.remaining(rollout.getCanaryUntilClockMillis() - nowMillis)
-                + " if all of it stays good";
+                + " if all its tasks stay healthy";
     }
 }

@@ -35,7 +35,7 @@ final class PortAdvice {
                     publishCommand(port, port.toBuilder().setOnlyAt("ADDRESS").build(), service.getName()));
         }
         return new Advice(
-                "end that program on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
+                "stop that process on " + closed.nodes().getFirst().node().getName() + ", or publish another port",
                 publishCommand(closed.port(),
                         closed.port().toBuilder().setPublishedPort(nextFreePort(closed.port())).build(),
                         service.getName()));
@@ -57,7 +57,7 @@ final class PortAdvice {
                 .flatMap(node -> node.reasons().stream())
                 .allMatch(reason -> reason.contains(" is held by " + service.getName() + '.'));
         if (heldByOwnTasks && service.hasReplicated()) {
-            return new Advice("add a node, or have no more tasks than nodes: each can give the port to one only",
+            return new Advice("add a node, or run no more tasks than nodes: only one task per node can use the port",
                     "mure service scale " + service.getName() + '=' + taken.size());
         }
         return ExpandedSpec.of(state, task).getPortsList()

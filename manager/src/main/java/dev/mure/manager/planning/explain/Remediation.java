@@ -74,9 +74,9 @@ final class Remediation {
         return switch (cause) {
             case Cause.Leaderless(ProblemKind problem, String _) -> problem == ProblemKind.QUORUM_LOST
                     ? new Advice("start the missing managers again", "systemctl start mure-manager")
-                    : new Advice("wait a moment; if none is elected, look at the managers", "mure swarm status");
+                    : new Advice("wait a moment; if no leader is elected, check the managers", "mure swarm status");
             case Cause.RootNotValid _ ->
-                    new Advice("replace it when the clocks of the managers are right", "mure swarm ca --rotate");
+                    new Advice("rotate it once the managers' clocks are correct", "mure swarm ca --rotate");
             case Cause.UnreachableManager(Node node, var _) ->
                     new Advice("on " + node.getName() + ", start it again", "systemctl start mure-manager");
             case Cause.UnavailableNode(Node node, NodeUnavailability reason) -> adviseOnNode(node, reason);
@@ -86,20 +86,20 @@ final class Remediation {
                     .map(this::advise)
                     .orElseGet(() -> new Advice("wait for them", ""));
             case Cause.ConflictingRoute(Node node, MachineRange route, var _) -> route.getSubnet().endsWith("/0")
-                    ? new Advice("on " + node.getName() + ", have its exact routes go before that to everywhere",
+                    ? new Advice("on " + node.getName() + ", give specific routes priority over the default route",
                             "ip rule add priority 100 lookup main suppress_prefixlength 0")
-                    : new Advice("on " + node.getName() + ", have " + route.getInterface()
-                            + " leave these addresses out, or move the services to a new network",
+                    : new Advice("on " + node.getName() + ", make " + route.getInterface()
+                            + " exclude these addresses, or move the services to a new network",
                             "mure network create NAME");
             case Cause.OutdatedNetwork(Node node, String network, var tasks) -> tasks.isEmpty()
-                    ? new Advice("on " + node.getName() + ", end them; this lists them",
+                    ? new Advice("on " + node.getName() + ", stop those containers; this command lists them",
                             "docker ps --filter network=" + ShellQuoting.quote(network))
-                    : new Advice("have its tasks leave " + node.getName() + " for a moment, then make it active again",
+                    : new Advice("drain " + node.getName() + " for a moment, then make it active again",
                             "mure node update --availability drain " + ShellQuoting.quote(node.getName()))
                             .withAction(Action.Kind.DRAIN_NODE, node);
             case Cause.AvoidedNode(Node node, Service service, Task failed) -> failureAdvice
                     .specificAdvice(FailureClassifier.classify(failed), failed, service)
-                    .orElseGet(() -> new Advice("find out what " + node.getName() + " has not that others have", ""));
+                    .orElseGet(() -> new Advice("find out what " + node.getName() + " lacks that other nodes have", ""));
             case Cause.Unschedulable unschedulable -> adviseOnPlacement(unschedulable);
             case Cause.DataUnavailable(Task task, Optional<Node> holder) -> holder
                     .filter(node -> !node.getLeaving() && meetsConstraints(task, node))
@@ -112,11 +112,11 @@ final class Remediation {
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
                     .orElseGet(() -> new Advice("wait", ""));
             case Cause.Failed(ProblemKind problem, Task task, int _, long _) -> failureAdvice.advise(problem, task);
-            case Cause.NotRestarted(Task task) -> new Advice("when the reason is mended, have it started again",
+            case Cause.NotRestarted(Task task) -> new Advice("fix the cause, then restart it",
                     "mure service update --force " + serviceName(task))
                     .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task));
             case Cause.SlowStart(Task task) ->
-                    new Advice("wait; the agent's log on " + nodeName(state, task) + " says what it does",
+                    new Advice("wait; the agent's log on " + nodeName(state, task) + " shows its progress",
                             "journalctl -u mure-agent");
             case Cause.RolloutStopped stopped -> adviseOnRollout(stopped);
             case Cause.Deployment deployment -> DeploymentCauses.advice(deployment);
@@ -135,11 +135,11 @@ final class Remediation {
                     .filter(node -> NodeUnavailability.of(node)
                             .filter(reason -> reason.kind() == NodeUnavailability.Kind.DOWN).isPresent())
                     .findFirst()
-                    .map(node -> new Advice("start " + node.getName() + " again, or forget it if it is gone for good",
+                    .map(node -> new Advice("start " + node.getName() + " again, or remove it if it is gone for good",
                             "mure node rm " + ShellQuoting.quote(NodeReference.of(state, node)))
                             .withAction(Action.Kind.REMOVE_NODE, node))
                     .orElseGet(() -> new Advice("wait; the agent's log on " + nodeName(state, tasks.getFirst())
-                            + " says what holds it up", "journalctl -u mure-agent"));
+                            + " shows what is blocking it", "journalctl -u mure-agent"));
         };
     }
 
@@ -148,12 +148,12 @@ final class Remediation {
     private Advice adviseOnNode(Node node, NodeUnavailability reason) {
         String name = NodeReference.of(state, node);
         return switch (reason.kind()) {
-            case DRAINED, PAUSED -> new Advice("take " + name + " into use again",
+            case DRAINED, PAUSED -> new Advice("make " + name + " active again",
                     "mure node update --availability active " + ShellQuoting.quote(name))
                     .withAction(Action.Kind.ACTIVATE_NODE, node);
             case ENGINE -> new Advice(
-                    "on " + name + ", start the container engine; to restart one that hangs ends its containers"
-                            + " unless it has live-restore",
+                    "on " + name + ", start the container engine; restarting a hung engine stops its containers unless it"
+                + " has live-restore",
                     "systemctl start docker");
             case DOWN -> new Advice("on " + name + ", start the agent again; if the machine is gone for good,"
                     + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl start mure-agent");
@@ -197,16 +197,16 @@ final class Remediation {
             case PLATFORM_NOT_MET -> adviseOnPlatform(service);
             case NOT_SUPPORTED -> adviseOnUnsupported(service, rejectedNodes);
             case NO_NETWORKS -> adviseOnNetworks(rejectedNodes);
-            case NO_ADDRESS -> new Advice("make a larger network and move the service there",
+            case NO_ADDRESS -> new Advice("create a larger network and move the service there",
                     "mure network create --subnet RANGE NAME");
             case NO_GENERIC_RESOURCE ->
-                    new Advice("wait until it is free, declare it on a node that has it, or do without",
+                    new Advice("wait until it is free, declare it on a node that has it, or remove the reservation",
                             "mure service update " + spec(unschedulable.task()).getResources().getReservations()
                                     .getGenericResourcesList().stream()
                                     .map(resource -> "--generic-resource-rm "
                                             + GenericResourceKind.of(resource) + ' ')
                                     .collect(Collectors.joining()) + service.getName());
-            case MAX_REPLICAS_REACHED -> new Advice("add a node, or let one have more tasks of the service",
+            case MAX_REPLICAS_REACHED -> new Advice("add a node, or allow more replicas per node",
                     "mure service update --replicas-max-per-node "
                             + (spec(unschedulable.task()).getPlacement().getMaxReplicas() + 1) + ' '
                             + service.getName());
@@ -246,12 +246,12 @@ final class Remediation {
                 node.flatMap(candidate -> Constraints.of(spec.getPlacement()).firstUnmetBy(candidate)).orElse("");
         int equals = unmet.indexOf("==");
         if (node.isEmpty() || !unmet.startsWith(NODE_LABEL_PREFIX) || equals < 0) {
-            return new Advice("add a node that meets it, or do without",
+            return new Advice("add a node that meets it, or remove the constraint",
                     "mure service update --constraint-rm " + ShellQuoting.quote(unmet) + ' ' + service.getName());
         }
         String label =
                 unmet.substring(NODE_LABEL_PREFIX.length(), equals).strip() + '=' + unmet.substring(equals + 2).strip();
-        return new Advice("label a node that is to run it",
+        return new Advice("label a node that should run it",
                 "mure node update --label-add " + ShellQuoting.quote(label) + ' '
                         + ShellQuoting.quote(NodeReference.of(state, node.get())));
     }
@@ -267,16 +267,16 @@ final class Remediation {
                 rejectedNodes.stream()
                         .anyMatch(node -> node.reasons().stream().anyMatch(reason -> reason.endsWith(CPU_LIMIT)));
         return isCpuLimit
-                ? new Advice("do without the limit, or have the machine's kernel offer the cgroup controller 'cpu'",
+                ? new Advice("remove the limit, or enable the cgroup controller 'cpu' in the machine's kernel",
                         "mure service update --limit-cpu 0 " + service.getName())
-                : new Advice("do without it, or add a node whose runtime can do it", ADD_NODE_COMMAND);
+                : new Advice("remove the setting, or add a node whose runtime supports it", ADD_NODE_COMMAND);
     }
 
     private static Advice adviseOnNetworks(List<RejectedNode> rejectedNodes) {
         String node = nameOf(rejectedNodes, PlacementFailure.NETWORK);
         return rejectedNodes.stream().flatMap(candidate -> candidate.reasons().stream())
                 .anyMatch(reason -> reason.contains(" overlaps "))
-                        ? new Advice("move the service to a network that has no addresses of the machine's own",
+                        ? new Advice("move the service to a network that does not overlap the machine's addresses",
                                 "mure network create NAME")
                         : new Advice("on " + node + ", give the agent what it lacks and restart it, or add a node",
                                 "systemctl restart mure-agent");
@@ -289,19 +289,19 @@ final class Remediation {
         return switch (stopped.problem()) {
             case UPDATE_FAILED, UPDATE_STUCK -> Rollback.target(state, stopped.service())
                     .map(target -> new Advice(
-                            "go back to revision " + target.getNumber() + ", or update to a mended image",
+                            "roll back to revision " + target.getNumber() + ", or update to a fixed image",
                             "mure service rollback " + name)
                             .withAction(Action.Kind.ROLL_BACK, stopped.service()))
-                    .orElseGet(() -> new Advice("update to a mended image", "mure service update --image IMAGE " + name)
+                    .orElseGet(() -> new Advice("update to a fixed image", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
             case CANARY_WAITS ->
-                    new Advice("look whether the new tasks are good, then go on; 'mure rollout abort " + name
-                            + "' goes back", "mure rollout promote " + name)
+                    new Advice("check the new tasks, then promote; 'mure rollout abort " + name
+                            + "' rolls back", "mure rollout promote " + name)
                             .withAction(Action.Kind.PROMOTE, stopped.service());
             case ROLLED_BACK ->
-                    new Advice("mend what failed, then update again", "mure service update --image IMAGE " + name)
+                    new Advice("fix what failed, then update again", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service());
-            default -> new Advice("go on; 'mure rollout abort " + name + "' goes back", "mure rollout resume " + name)
+            default -> new Advice("resume; 'mure rollout abort " + name + "' rolls back", "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, stopped.service());
         };
     }

@@ -111,7 +111,7 @@ public final class RolloutViews {
     private Optional<WaitCondition> canary(Rollout rollout) {
         long until = rollout.getCanaryUntilClockMillis();
         return until > nowMillis
-                ? Optional.of(new WaitCondition(Gate.CANARY, "canary, promoted if all of it stays good", until,
+                ? Optional.of(new WaitCondition(Gate.CANARY, "canary, promoted if all its tasks stay healthy", until,
                         pauseText.describeCanary(rollout)))
                 : Optional.empty();
     }
@@ -154,7 +154,7 @@ public final class RolloutViews {
         return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS
                 && rollout.getWatchUntilClockMillis() <= nowMillis
                         ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
-                                .withSuffix(" for a slot to get good"))
+                                .withSuffix(" for a slot to become healthy"))
                         : Optional.empty();
     }
 

@@ -124,7 +124,7 @@ final class RootCauses {
                 .setId(failed.task().getId())
                 .setName(name)
                 .setCause(failed.problem().code())
-                .setWords(name + " does not come to run")
+                .setWords(name + " fails to start")
                 .build());
     }
 }

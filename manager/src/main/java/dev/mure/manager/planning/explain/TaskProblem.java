@@ -33,7 +33,7 @@ import java.util.Set;
 public final class TaskProblem {
 
     /** With a task history limit of 1, the predecessor is pruned as soon as its replacement is created. */
-    static final String PREDECESSOR_PRUNED = "why it ended is not known any more: the task history limit is 1";
+    static final String PREDECESSOR_PRUNED = "its exit reason is no longer known: the task history limit is 1";
 
     private final ClusterState state;
     private final RemovalFence fence;
@@ -60,7 +60,7 @@ public final class TaskProblem {
                 isLastOfItsSlot(task) && !EffectiveTaskState.hasSucceeded(state, task) ? notRestartedReason(task) : "";
         return reason.isEmpty() && FailingNodes.hasFailed(task) && isAvoided(task)
                 ? task.getStatus().getError()
-                        + "; its node is avoided for a while: the service fails there again and again"
+                        + "; its node is avoided for a while: the service fails there repeatedly"
                 : reason;
     }
 
@@ -103,7 +103,7 @@ public final class TaskProblem {
         }
         Platforms platforms = state.currentRevision(service).map(Platforms::of).orElse(Platforms.ANY);
         return matching.stream().anyMatch(platforms::isMetBy)
-                ? "no node that could have it takes new tasks"
+                ? "no eligible node accepts new tasks"
                 : platforms.firstUnmetBy(matching.getFirst()).orElseThrow() + ", the nodes are "
                         + Platforms.formatNodePlatforms(matching);
     }
@@ -181,7 +181,7 @@ public final class TaskProblem {
         }
         if (!exitedOnItsOwn || policy.getMaxAttempts() == 0) {
             // A slot that was not restarted stays down until the next update, even if the policy changes.
-            return prefix + "its restart policy was another one when it ended";
+            return prefix + "it had a different restart policy when it exited";
         }
         boolean hasWindow = StateTime.millis(policy.getWindow()) > 0;
         return prefix + "restart-max-attempts " + policy.getMaxAttempts() + " is used up"

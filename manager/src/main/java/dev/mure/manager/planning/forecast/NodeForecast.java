@@ -107,7 +107,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         Optional<String> error = firstError(successors);
         if (state.task(task.getId()).filter(TaskStates::isLive).isPresent()) {
             return new Departure(task, Fate.STAYS, "",
-                    error.orElse("its service can't spare it while others of its tasks don't run or don't move"));
+                    error.orElse("its service can't spare it while its other tasks are not running or can't be moved"));
         }
         if (!task.getOnlyNodeId().isEmpty() || successors.isEmpty()) {
             return new Departure(task, Fate.ENDS, "", "");
@@ -117,7 +117,7 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
                 .findFirst()
                 .map(successor -> new Departure(task, Fate.MOVES, successor.getNodeId(), ""))
                 .orElseGet(
-                        () -> new Departure(task, Fate.STRANDED, "", error.orElse("its successor does not start")));
+                        () -> new Departure(task, Fate.STRANDED, "", error.orElse("its replacement does not start")));
     }
 
     private static List<Task> successors(ClusterState state, Task task) {

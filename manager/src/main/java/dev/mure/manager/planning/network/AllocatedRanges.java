@@ -30,10 +30,10 @@ public final class AllocatedRanges {
     private static final int MESH_PREFIX = 20;
     private static final int RESERVED_LARGE_RANGES = 8;
     private static final List<Allocation> SPECIAL_PURPOSE =
-            List.of(new Allocation(parseRange("0.0.0.0/8"), "0.0.0.0/8, which leads nowhere"),
-                    new Allocation(parseRange("127.0.0.0/8"), "127.0.0.0/8, where every machine finds itself"),
-                    new Allocation(parseRange("169.254.0.0/16"), "169.254.0.0/16, which machines give themselves"),
-                    new Allocation(parseRange("224.0.0.0/3"), "224.0.0.0/3, which is no single machine's"));
+            List.of(new Allocation(parseRange("0.0.0.0/8"), "0.0.0.0/8, which is not routable"),
+                    new Allocation(parseRange("127.0.0.0/8"), "127.0.0.0/8, the loopback range"),
+                    new Allocation(parseRange("169.254.0.0/16"), "169.254.0.0/16, the link-local range"),
+                    new Allocation(parseRange("224.0.0.0/3"), "224.0.0.0/3, the multicast and reserved range"));
 
     private final List<Allocation> allocations;
 
@@ -50,7 +50,7 @@ public final class AllocatedRanges {
         }
         state.cluster().map(Cluster::getMeshSubnet).flatMap(AddressRange::parse)
                 .ifPresent(
-                        range -> allocations.add(new Allocation(range, range + ", by which nodes reach each other")));
+                        range -> allocations.add(new Allocation(range, range + ", used for node-to-node traffic")));
         state.nodes().forEach(node -> allocations.addAll(ofHost(node)));
         return new AllocatedRanges(allocations);
     }

@@ -88,19 +88,19 @@ public final class RolloutControl {
     public static Outcome abort(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> existing = state.rollout(service.getId());
         if (existing.filter(RolloutStates::isRollback).isPresent()) {
-            return new Outcome.Rejected("service " + service.getName() + " is on its way back already, to revision "
+            return new Outcome.Rejected("service " + service.getName() + " is already rolling back to revision "
                     + existing.get().getToRevision() + ": pause it, or update the service");
         }
         if (existing.filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
                 .isEmpty()) {
             return new Outcome.Rejected("service " + service.getName()
-                    + " has no update in progress: to go back from a finished one use `service rollback`");
+                    + " has no update in progress: to roll back a finished one, use `service rollback`");
         }
         Optional<Revision> target = Rollback.target(state, service);
         return target.<Outcome>map(stable -> new Outcome.Changed(Rollback.to(state, service, stable,
                 "update aborted by request, rolling back to revision " + stable.getNumber(), nowMillis)))
                 .orElseGet(() -> new Outcome.Rejected("service " + service.getName()
-                        + " has no stable revision to go back to: pause it, or update it to an image that works"));
+                        + " has no stable revision to roll back to: pause it, or update it to an image that works"));
     }
 
     /** Changes the policy of the active rollout. The caller must have validated the values. */
@@ -159,7 +159,7 @@ public final class RolloutControl {
         Optional<Rollout> existing = state.rollout(service.getId());
         if (existing.filter(RolloutStates::isPaused).isEmpty()) {
             return new Outcome.Rejected("service " + service.getName() + " has no paused rollout that could be " + verb
-                    + existing.map(rollout -> ": it says \"" + rollout.getMessage() + "\"").orElse(""));
+                    + existing.map(rollout -> ": its status is \"" + rollout.getMessage() + "\"").orElse(""));
         }
         Rollout paused = existing.get();
         boolean failed = paused.getSlotsList().stream().anyMatch(slot -> !slot.getFailedTaskId().isEmpty());

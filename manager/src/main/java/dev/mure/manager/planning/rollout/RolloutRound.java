@@ -152,7 +152,7 @@ final class RolloutRound {
         Optional<Revision> target = shouldRollBack ? Rollback.target(state, service) : Optional.empty();
         if (target.isEmpty()) {
             RolloutTransitions.pause(rollout, cause,
-                    shouldRollBack ? reason + "; there is no stable revision to go back to" : reason,
+                    shouldRollBack ? reason + "; there is no stable revision to roll back to" : reason,
                     StateTime.wallTime(state, nowMillis));
             return Optional.empty();
         }

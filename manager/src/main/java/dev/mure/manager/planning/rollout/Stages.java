@@ -82,7 +82,7 @@ final class Stages {
         String done = started + " of " + total + " tasks";
         return switch (cause) {
             case PAUSE_CAUSE_CANARY -> "after its canary of " + done + ": promote, resume or abort it";
-            case PAUSE_CAUSE_STEP -> "after the steps asked for, " + done;
+            case PAUSE_CAUSE_STEP -> "after the requested steps, " + done;
             default -> "after a stage of " + done + ": resume or promote it";
         };
     }

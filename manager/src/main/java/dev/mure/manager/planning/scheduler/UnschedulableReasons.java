@@ -62,7 +62,7 @@ final class UnschedulableReasons {
                     .getUnsupportedList()
                     .stream()
                     .filter(requirements.newFields().names()::contains)
-                    .map(field -> "can't be done: " + field)
+                    .map(field -> "not supported: " + field)
                     .toList();
             case HOST_PORT -> requirements.demand()
                     .ports()

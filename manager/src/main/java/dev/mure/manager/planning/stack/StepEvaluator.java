@@ -231,7 +231,7 @@ public final class StepEvaluator {
 
     private RolloutFailure report(Task failed) {
         return new FailureRule(state).report(failed, failed.getStatus().getError().isEmpty()
-                ? "ended with exit code 0, and its restart policy wants it to run"
+                ? "ended with exit code 0, but its restart policy requires it to keep running"
                 : failed.getStatus().getError());
     }
 

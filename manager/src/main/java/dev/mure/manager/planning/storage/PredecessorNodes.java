@@ -98,7 +98,7 @@ public final class PredecessorNodes {
         return Mutation.newBuilder()
                 .setOrphanTask(OrphanTask.newBuilder()
                         .setTaskId(task.getId())
-                        .setError("its machine joined anew as node " + newNodeId))
+                        .setError("its machine rejoined as node " + newNodeId))
                 .build();
     }
 

@@ -82,7 +82,7 @@ public final class BackupContent {
             ClusterState state = ClusterState.restore(snapshot, new RecordIterator(coded, snapshot.getRecords()));
             coded.resetSizeCounter();
             if (!coded.isAtEnd() || !matches(header, state)) {
-                throw new IOException("is damaged: it does not hold what its header says");
+                throw new IOException("is damaged: its content does not match its header");
             }
             return state;
         } catch (InvalidProtocolBufferException e) {
@@ -95,8 +95,8 @@ public final class BackupContent {
     private static void requireSupported(BackupHeader header) {
         if (header.getContentFormat() != FORMAT || header.getFeatureLevel() > FeatureLevel.CURRENT) {
             throw new UnsupportedEntryException("has content of format " + header.getContentFormat()
-                    + " and feature level " + header.getFeatureLevel() + ", this build knows format " + FORMAT
-                    + " and level " + FeatureLevel.CURRENT + ": use the build that wrote it, Mure "
+                    + " and feature level " + header.getFeatureLevel() + ", this version supports format " + FORMAT
+                    + " and level " + FeatureLevel.CURRENT + ": use the version that wrote it, Mure "
                     + header.getMureVersion());
         }
     }

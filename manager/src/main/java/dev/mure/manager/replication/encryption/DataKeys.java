@@ -92,11 +92,11 @@ public final class DataKeys {
         ring = nextRing;
         lock = nextLock;
         if (ringChanged) {
-            log.info("This manager has data key {}", nextRing.newestId());
+            log.info("Stored data key {}", nextRing.newestId());
         }
         if (lockChanged) {
-            log.info("The data keys in the directory {}",
-                    nextLock.key().isPresent() ? "are locked with a new key" : "are not locked any more");
+            log.info("Data keys on disk {}",
+                    nextLock.key().isPresent() ? "are locked with a new key" : "are no longer locked");
         }
     }
 }

@@ -105,7 +105,7 @@ public final class KeyFile {
         try {
             return load(content, Optional.empty(), readKek());
         } catch (IntegrityException e) {
-            throw corruptFile(kekFile.getFileName() + " does not open it");
+            throw corruptFile(kekFile.getFileName() + " does not decrypt it");
         }
     }
 

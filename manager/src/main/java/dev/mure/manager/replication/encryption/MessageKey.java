@@ -63,7 +63,7 @@ final class MessageKey {
             cipher.updateAAD(associatedData);
             return cipher.doFinal(plaintext);
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("nothing can be encrypted", e);
+            throw new IllegalStateException("encryption failed", e);
         }
     }
 
@@ -81,7 +81,7 @@ final class MessageKey {
         } catch (AEADBadTagException e) {
             throw new IntegrityException(description + " is damaged or was altered: its authentication tag is wrong");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("nothing can be decrypted", e);
+            throw new IllegalStateException("decryption failed", e);
         }
     }
 }

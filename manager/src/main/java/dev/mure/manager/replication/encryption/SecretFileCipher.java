@@ -36,7 +36,7 @@ public final class SecretFileCipher implements SecretCipher {
             Envelope sealed = Envelope.parseFrom(Base64.getDecoder().decode(stored.strip()));
             return cipher.open(sealed, "the file").toString(StandardCharsets.UTF_8);
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
-            throw new IntegrityException("the file is no encrypted text");
+            throw new IntegrityException("the file is not valid ciphertext");
         }
     }
 }

@@ -7,7 +7,7 @@ public final class WrongUnlockKeyException extends Exception {
 
     /** Uses Docker's message, plus a hint that Docker omits. */
     WrongUnlockKeyException() {
-        super("swarm could not be unlocked: invalid key provided; a manager that did not run when the key was rotated needs the one"
-                + " before");
+        super("swarm could not be unlocked: invalid key provided; a manager that was down when the key was rotated"
+                + " needs the previous key");
     }
 }

@@ -64,7 +64,7 @@ public final class DataKeyConfirmation extends LeaderTask {
                     log.info("Every manager has data key {}", newestKeyId);
                 }
             } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-                log.debug("Data key {} is not settled yet, trying again: {}", newestKeyId, e.getMessage());
+                log.debug("Data key {} not confirmed yet; will retry: {}", newestKeyId, e.getMessage());
             }
         }
     }

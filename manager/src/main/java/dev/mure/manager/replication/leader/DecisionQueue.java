@@ -107,7 +107,7 @@ final class DecisionQueue implements AutoCloseable {
 
     /** Clearing the queue also unblocks callers that wait for space, so that they get the same error. */
     private void abandonAll() {
-        outstanding.forEach(request -> request.abandon("this manager stopped leading"));
+        outstanding.forEach(request -> request.abandon("this manager lost leadership"));
         queue.clear();
     }
 }

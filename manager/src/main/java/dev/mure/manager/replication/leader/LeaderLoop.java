@@ -132,7 +132,7 @@ public final class LeaderLoop implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            log.error("Term {} is given up: the leader's loop failed", term, e);
+            log.error("Stepping down in term {}: the leader loop failed", term, e);
             stepDown.run();
         } finally {
             close();
@@ -210,7 +210,7 @@ public final class LeaderLoop implements AutoCloseable {
             if (transaction.getSerializedSize() > MAX_REQUEST_BYTES) {
                 throw new RejectedException(RejectedException.Kind.INVALID,
                         "the request makes a change of " + transaction.getSerializedSize()
-                                + " bytes, at most " + MAX_REQUEST_BYTES + " are possible: make it smaller");
+                                + " bytes, at most " + MAX_REQUEST_BYTES + " are allowed: make it smaller");
             }
             PendingEntry target = flushIfFull(transaction, entry);
             append(transaction, result.author(), target);
@@ -230,9 +230,9 @@ public final class LeaderLoop implements AutoCloseable {
         try {
             return request.decide(pending, now);
         } catch (RuntimeException | StackOverflowError e) {
-            log.error("A request can't be decided", e);
+            log.error("Unexpected error while deciding a request", e);
             throw new RejectedException(RejectedException.Kind.INTERNAL,
-                    "this is a mistake in Mure, please report it with the leader's log: " + e);
+                    "this is a bug in Mure, please report it with the leader's log: " + e);
         }
     }
 
@@ -291,7 +291,7 @@ public final class LeaderLoop implements AutoCloseable {
         TransactionWithEvents withEvents = TransactionWithEvents.of(pending, transaction, author);
         ApplyResult applied = withEvents.applied();
         if (applied.results().getFirst() instanceof TransactionResult.Rejected rejected) {
-            throw new IllegalStateException("a decision does not fit the state it was made on: " + rejected.reason());
+            throw new IllegalStateException("a decision does not apply to the state it was based on: " + rejected.reason());
         }
         pending = applied.state();
         entry.add(withEvents.transaction(), pending.featureLevel());
@@ -324,7 +324,7 @@ public final class LeaderLoop implements AutoCloseable {
 
     private void fail(String reason, @Nullable Throwable cause) {
         if (!closed) {
-            log.warn("Term {} is given up: {}", term, reason, cause);
+            log.warn("Stepping down in term {}: {}", term, reason, cause);
             stepDown.run();
         }
         close();

@@ -67,7 +67,7 @@ public abstract class LeaderTask implements AutoCloseable {
         try {
             poll();
         } catch (RuntimeException e) {
-            log.error("{} failed, trying again", thread.getName(), e);
+            log.error("{} failed; will retry", thread.getName(), e);
         }
     }
 }

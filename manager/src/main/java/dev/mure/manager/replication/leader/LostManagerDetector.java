@@ -42,10 +42,10 @@ public final class LostManagerDetector extends LeaderTask {
         try {
             int lost = decisions.commit(markUnreachableSessionsLost(Set.copyOf(reachablePeers.get())), period());
             if (lost > 0) {
-                log.info("Reported {} sessions of silent managers lost", lost);
+                log.info("Marked {} sessions of unreachable managers as lost", lost);
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.debug("Could not look for silent managers, trying again: {}", e.getMessage());
+            log.debug("Failed to check for unreachable managers; will retry: {}", e.getMessage());
         }
     }
 

@@ -66,7 +66,7 @@ final class PendingDecision<R> {
     /** Fails the decision if its deadline has passed. */
     void expire(long nowNanos) {
         if (nowNanos - deadlineNanos >= 0) {
-            fail("the leader is too busy: not begun within " + timeout.toMillis() + " ms",
+            fail("the leader is too busy: not started within " + timeout.toMillis() + " ms",
                     "not known to be committed after " + timeout.toMillis() + " ms");
         }
     }

@@ -50,10 +50,10 @@ public final class RootRetirement extends LeaderTask {
         try {
             if (decisions.commit((pending, now) -> toResult(RootRotationRule.tryComplete(pending, now, reachable)),
                     period())) {
-                log.info("The cluster's new root has taken the place of the old one, which is trusted no more");
+                log.info("Root rotation complete; the old root is no longer trusted");
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.debug("Could not look whether the old root can go, trying again: {}", e.getMessage());
+            log.debug("Failed to check whether the old root can be retired; will retry: {}", e.getMessage());
         }
     }
 

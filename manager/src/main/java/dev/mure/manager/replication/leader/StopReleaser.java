@@ -62,11 +62,11 @@ public final class StopReleaser extends LeaderTask {
                     List.of(RouteConvergence.mutation(pending, settled.get(), clock)), Optional.empty(), true),
                     COMMIT_TIMEOUT);
             if (settled.get().getAwaitedNodeIdsCount() > 0) {
-                log.info("Tasks that are to stop wait for nodes that still pass connections on to them: {}",
+                log.info("Task stops held for nodes that still forward connections to them: {}",
                         String.join(", ", settled.get().getAwaitedNodeIdsList()));
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.debug("Could not let stops go on, trying again: {}", e.getMessage());
+            log.debug("Failed to release held stops; will retry: {}", e.getMessage());
         }
     }
 }

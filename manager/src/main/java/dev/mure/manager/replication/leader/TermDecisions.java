@@ -45,7 +45,7 @@ public final class TermDecisions implements Decisions {
             // A decision without mutations completes only after all earlier decisions are committed.
             boolean _ = last.commit((pending, now) -> DecisionResult.unchanged(true), timeout);
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.info("Not everything was committed before this manager stopped leading: {}", e.getMessage());
+            log.info("Leadership ended with uncommitted changes: {}", e.getMessage());
         } finally {
             last.close();
         }
@@ -70,7 +70,7 @@ public final class TermDecisions implements Decisions {
     @Override
     public <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        LeaderLoop active = current().orElseThrow(() -> new NotLeadingException("this manager does not lead"));
+        LeaderLoop active = current().orElseThrow(() -> new NotLeadingException("this manager is not the leader"));
         return active.commit(decision, timeout);
     }
 

@@ -19,7 +19,7 @@ final class FatalErrorSignal {
     /** Reports a fatal error. No-op if one was already reported or the member is being closed. */
     void raise(FatalReason.Kind kind, String message) {
         if (suppressed.compareAndSet(false, true)) {
-            log.error("This manager can't go on: {}", message);
+            log.error("Fatal manager error: {}", message);
             FatalReason fatal = new FatalReason(kind, message);
             reason = fatal;
             // The caller may hold Ratis' locks, so dependent callbacks must run on another thread.

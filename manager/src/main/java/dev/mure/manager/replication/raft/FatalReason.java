@@ -10,13 +10,14 @@ public record FatalReason(Kind kind, String message) {
 
     /** The category of a fatal error, with the process exit code. */
     public enum Kind {
-        CLOSED(70, "A part of it failed by itself. Starting it again may help."),
-        LOG_FAILED(71, "Its log could not be written: the disk is full or broken."),
-        UNSUPPORTED(72, "The log or a snapshot holds what this version does not know. Only a newer one helps."),
+        CLOSED(70, "An internal component failed. Restarting may help."),
+        LOG_FAILED(71, "The Raft log could not be written: the disk is full or broken."),
+        UNSUPPORTED(72, "The log or a snapshot contains data that this version does not support. Upgrade Mure."),
         REMOVED(73, "The other managers removed this one."),
-        STUCK(74, "Entries are committed, and it has applied none for a long time."),
-        APPLY_FAILED(75, "Memory ran out, or the program is broken, while an entry was applied."),
-        UNREADABLE(76, "The log or a snapshot was altered, or is encrypted with a key that it does not have.");
+        STUCK(74, "Committed entries have not been applied for a long time."),
+        APPLY_FAILED(75, "Out of memory or an internal error while applying an entry."),
+        UNREADABLE(76, "The log or a snapshot was altered, or is encrypted with a key that this manager does not"
+                + " have.");
 
         private final int exitCode;
         private final String description;

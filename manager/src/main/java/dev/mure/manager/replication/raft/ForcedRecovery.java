@@ -144,8 +144,8 @@ public final class ForcedRecovery {
         Deadline deadline = Deadline.after(LEADERSHIP_TIMEOUT);
         while (member.openTerm().isEmpty()) {
             if (deadline.isExpired()) {
-                throw new RaftStartException("the member does not lead after " + LEADERSHIP_TIMEOUT.toSeconds()
-                        + " s though it is alone: look at its log");
+                throw new RaftStartException("the member is not the leader after " + LEADERSHIP_TIMEOUT.toSeconds()
+                        + " s though it is the only voter: check its log");
             }
             Thread.sleep(POLL_INTERVAL);
         }

@@ -119,7 +119,7 @@ public final class LeaderTerm {
             return dropped(closedReason());
         }
         if (!acquirePermits(proposal)) {
-            return dropped("no place for another proposal within " + commitTimeout);
+            return dropped("no capacity for another proposal within " + commitTimeout);
         }
         inFlight.put(proposal, System.nanoTime() + commitTimeout.toNanos());
         queue.add(Optional.of(proposal));
@@ -138,7 +138,7 @@ public final class LeaderTerm {
     }
 
     private void finishClose(String reason) {
-        log.info("Term {} is closed: {}", number, reason);
+        log.info("Closed leader term {}: {}", number, reason);
         NotLeaderException cause = new NotLeaderException("term " + number + " ended: " + reason);
         inFlight.keySet().forEach(proposal -> proposal.abandon(closedReason(), cause));
         queue.add(Optional.empty());
@@ -154,7 +154,7 @@ public final class LeaderTerm {
         long now = System.nanoTime();
         inFlight.forEach((proposal, deadline) -> {
             if (deadline - now <= 0) {
-                fail(proposal, new TimeoutException("no answer within " + commitTimeout));
+                fail(proposal, new TimeoutException("no response within " + commitTimeout));
             }
         });
         if (isOpen()) {

@@ -73,7 +73,7 @@ final class LeaderTerms implements AutoCloseable {
         try {
             notifications.execute(() -> listeners.forEach(LeadershipListener::onLeaderFound));
         } catch (RejectedExecutionException e) {
-            log.debug("A leader was found after the end");
+            log.debug("Leader discovered after shutdown; ignoring");
         }
     }
 
@@ -123,7 +123,7 @@ final class LeaderTerms implements AutoCloseable {
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
-                log.error("Can't see who leads", e);
+                log.error("Failed to determine the leader", e);
                 onLeadershipLost("in doubt: " + e);
             }
         }
@@ -133,7 +133,7 @@ final class LeaderTerms implements AutoCloseable {
         OptionalLong readyTerm = server.readyTerm();
         LeaderTerm current = term;
         if (current != null && (readyTerm.isEmpty() || readyTerm.getAsLong() != current.number())) {
-            current.close("this manager does not lead any more");
+            current.close("this manager is no longer the leader");
             term = null;
             notifyClosed(current);
             current = null;
@@ -142,7 +142,7 @@ final class LeaderTerms implements AutoCloseable {
             LeaderTerm opened = termFactory.apply(readyTerm.getAsLong());
             openedAt = Instant.now();
             term = opened;
-            log.info("Term {} is open", opened.number());
+            log.info("Opened leader term {}", opened.number());
             notifications.execute(() -> notifyOpened(opened));
         } else if (current != null && !current.isOpen()) {
             notifyClosed(current);
@@ -167,7 +167,7 @@ final class LeaderTerms implements AutoCloseable {
         Deadline deadline = Deadline.after(timeout);
         transferring = true;
         try {
-            open.get().close("leadership is handed over");
+            open.get().close("leadership is being transferred");
             List<String> successors =
                     TransferCandidates.rank(server.voters(), server.peerResponses(), server.commitIndexes(),
                             maxSilence);
@@ -190,10 +190,10 @@ final class LeaderTerms implements AutoCloseable {
             boolean succeeded = server.transferLeadership(successor, timeout)
                     .get(timeout.toNanos(), TimeUnit.NANOSECONDS)
                     .isSuccess();
-            log.info("Leadership {} handed over to {}", succeeded ? "is" : "could not be", successor);
+            log.info("Leadership {} transferred to {}", succeeded ? "was" : "could not be", successor);
             return succeeded;
         } catch (ExecutionException | TimeoutException e) {
-            log.warn("Leadership could not be handed over to {}: {}", successor, e.toString());
+            log.warn("Leadership could not be transferred to {}: {}", successor, e.toString());
             return false;
         }
     }
@@ -205,7 +205,7 @@ final class LeaderTerms implements AutoCloseable {
     private void stepDown(LeaderTerm closed) {
         Thread.ofVirtual().name("raft-step-down").start(() -> {
             CompletableFuture<?> _ = server.stepDown(pollInterval).whenComplete((reply, failure) -> {
-                log.debug("Gave up leadership in {}: {} {}", closed, reply, failure);
+                log.debug("Stepped down in {}: {} {}", closed, reply, failure);
                 wakeUp();
             });
         });
@@ -234,7 +234,7 @@ final class LeaderTerms implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             // A leader that failed to initialize must step down.
-            log.error("A listener failed at {}", term, e);
+            log.error("Leadership listener failed in {}", term, e);
             term.close("a listener failed: " + e);
         }
     }
@@ -246,13 +246,13 @@ final class LeaderTerms implements AutoCloseable {
         observer.interrupt();
         LeaderTerm last = term;
         if (last != null) {
-            last.close("this manager stops");
+            last.close("this manager is stopping");
             notifyClosed(last);
         }
         notifications.shutdown();
         try {
             if (!notifications.awaitTermination(LISTENER_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
-                log.warn("A listener does not come to an end");
+                log.warn("Timed out waiting for a leadership listener to finish");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -57,7 +57,7 @@ final class LeaderWatchdog implements AutoCloseable {
         try {
             checkQuorum(term);
         } catch (RuntimeException e) {
-            term.close("can't see who answers: " + e);
+            term.close("can't determine which managers respond: " + e);
         }
     }
 
@@ -67,7 +67,7 @@ final class LeaderWatchdog implements AutoCloseable {
             watchedTerm = term;
             lastQuorumNanos = now;
         } else if (now - lastQuorumNanos >= timeout.toNanos()) {
-            term.close("no answer from a majority of the managers for " + timeout.toMillis() + " ms");
+            term.close("no response from a majority of the managers for " + timeout.toMillis() + " ms");
         }
     }
 

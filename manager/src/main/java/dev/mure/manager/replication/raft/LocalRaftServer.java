@@ -339,7 +339,7 @@ final class LocalRaftServer implements AutoCloseable {
         try {
             server.close();
         } catch (IOException e) {
-            throw new IllegalStateException("Ratis' server does not close", e);
+            throw new IllegalStateException("the Ratis server did not close", e);
         }
     }
 

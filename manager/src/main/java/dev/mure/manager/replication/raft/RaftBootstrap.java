@@ -72,7 +72,7 @@ public final class RaftBootstrap {
             return member;
         } catch (IOException | TimeoutException e) {
             member.close();
-            throw new RaftStartException("the cluster can't be made in " + settings.dataDir() + ": " + e.getMessage(),
+            throw new RaftStartException("can't create the cluster in " + settings.dataDir() + ": " + e.getMessage(),
                     e);
         }
     }
@@ -147,12 +147,12 @@ public final class RaftBootstrap {
             if (cause instanceof LogDamagedException || cause instanceof ChecksumException
                     || cause instanceof CorruptedFileException) {
                 return new RaftStartException("the log in " + settings.raftDir() + " is damaged (" + message
-                        + "): nothing was cut off, for it may hold what was acknowledged; bring the file back, or remove this"
-                        + " node on another manager, empty " + settings.dataDir() + " and join as a new manager",
+                        + "): it was not truncated, because it may hold acknowledged entries; restore the file, or"
+                + " remove this node on another manager, empty " + settings.dataDir() + " and join as a new manager",
                         failure);
             }
             if (cause instanceof SnapshotDamagedException) {
-                return new RaftStartException(message + "; bring the file back, or empty " + settings.dataDir()
+                return new RaftStartException(message + "; restore the file, or empty " + settings.dataDir()
                         + " and join as a new manager", failure);
             }
             root = cause;

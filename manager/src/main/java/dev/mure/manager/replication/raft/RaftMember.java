@@ -56,7 +56,7 @@ public final class RaftMember implements AutoCloseable {
     private static final int LEADERLESS_ELECTION_TIMEOUTS = 5;
     private static final Duration ADMISSION_POLL_INTERVAL = Duration.ofMillis(20);
     private static final String REMOVED_MESSAGE =
-            "the other managers removed this one: to come back it needs an empty data directory";
+            "the other managers removed this one: to rejoin it needs an empty data directory";
     private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final RaftIdentity identity;
@@ -286,7 +286,7 @@ public final class RaftMember implements AutoCloseable {
     public void removeVoter(String peerId, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
         if (openTerm().isEmpty()) {
-            throw new NotLeaderException("this manager does not lead");
+            throw new NotLeaderException("this manager is not the leader");
         }
         membership.remove(peerId, MAX_PEER_SILENCE, timeout);
     }
@@ -448,7 +448,7 @@ public final class RaftMember implements AutoCloseable {
 
         @Override
         public void onLeadershipLost() {
-            leadership.onLeadershipLost("this manager stopped leading");
+            leadership.onLeadershipLost("this manager lost leadership");
         }
 
         @Override
@@ -469,7 +469,8 @@ public final class RaftMember implements AutoCloseable {
             fatalSignal.raise(removed ? FatalReason.Kind.REMOVED : FatalReason.Kind.CLOSED,
                     removed
                             ? REMOVED_MESSAGE
-                            : "Ratis has closed its server. If it does so again, look on another manager whether this one was removed");
+                            : "Ratis has closed its server. If this happens again, check on another manager whether"
+                + " this one was removed");
         }
     }
 }

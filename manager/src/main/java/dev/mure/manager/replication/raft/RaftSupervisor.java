@@ -68,7 +68,7 @@ final class RaftSupervisor implements AutoCloseable {
         try {
             server.campaignIfLeaderless(leaderlessTimeout);
         } catch (IOException | RuntimeException e) { // Retried at the next check; the remaining checks still run.
-            log.debug("Ratis does not run yet, or not any more", e);
+            log.debug("Skipping election check: Ratis is not running", e);
         }
         long applied = feed.logIndex();
         checksWithoutProgress =

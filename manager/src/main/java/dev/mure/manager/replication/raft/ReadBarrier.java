@@ -64,7 +64,7 @@ public final class ReadBarrier {
      */
     public long readIndex(Duration timeout) throws NotLeaderException, TimeoutException, InterruptedException {
         if (openTerm.get().isEmpty()) {
-            throw new NotLeaderException("this manager does not lead");
+            throw new NotLeaderException("this manager is not the leader");
         }
         try {
             return joinRound().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -118,7 +118,7 @@ public final class ReadBarrier {
     }
 
     private long confirm() throws NotLeaderException, InterruptedException {
-        LeaderTerm term = openTerm.get().orElseThrow(() -> new NotLeaderException("this manager does not lead"));
+        LeaderTerm term = openTerm.get().orElseThrow(() -> new NotLeaderException("this manager is not the leader"));
         Deadline deadline = Deadline.after(roundTimeout);
         while (true) {
             Voters queried = voters.get();
@@ -150,7 +150,7 @@ public final class ReadBarrier {
         while (!queried.hasMajority(confirmed::contains)) {
             ProbeResponse response = outstanding == 0 ? null : awaitResponse(responses, term, deadline);
             if (response == null) {
-                throw new NotLeaderException("no majority of the managers answered within " + roundTimeout);
+                throw new NotLeaderException("no majority of the managers responded within " + roundTimeout);
             }
             outstanding--;
             if (response.term().isPresent()) {

@@ -91,8 +91,8 @@ final class ReplicatedState extends BaseStateMachine {
         ApplyResult apply(ClusterState state, Batch batch, long entryTerm);
     }
 
-    private static final String REMEDY = "bring the file of data keys and the log back, or remove this node on another"
-            + " manager, empty its data directory and join as a new manager";
+    private static final String REMEDY = "restore the data key file and the log, or remove this node on another manager, empty"
+                + " its data directory and join as a new manager";
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
     /** Shorter than the leader's timeout for the response to a snapshot. */
@@ -168,7 +168,7 @@ final class ReplicatedState extends BaseStateMachine {
                     .flatMap(new LogOverlap(division())::findConflict);
             if (conflict.isPresent()) {
                 DurableFiles.deleteTree(incomingDir);
-                RuntimeException rejection = new IllegalStateException("a snapshot is not taken: " + conflict.get());
+                RuntimeException rejection = new IllegalStateException("snapshot rejected: " + conflict.get());
                 rejection.setStackTrace(new StackTraceElement[0]); // Expected, but Ratis logs it as an error.
                 throw rejection;
             }
@@ -184,7 +184,7 @@ final class ReplicatedState extends BaseStateMachine {
     private void awaitLoaded() {
         try {
             if (!installPermit.tryAcquire(LOAD_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                log.warn("The leader's last snapshot was not loaded within {} s; taking the next",
+                log.warn("Previous snapshot from the leader not loaded within {} s; accepting the next",
                         LOAD_TIMEOUT.toSeconds());
             }
         } catch (InterruptedException e) {
@@ -212,13 +212,13 @@ final class ReplicatedState extends BaseStateMachine {
     public void reinitialize() throws IOException {
         try {
             SnapshotDirectory.StoredSnapshot installed = snapshots.rescan()
-                    .orElseThrow(() -> new IOException("a snapshot was installed and is not there"));
+                    .orElseThrow(() -> new IOException("the installed snapshot is missing"));
             DurableFiles.force(groupDir());
             restore(installed);
             observer.onApplied(installed.position());
             getLifeCycle().transition(LifeCycle.State.STARTING);
             getLifeCycle().transition(LifeCycle.State.RUNNING);
-            log.info("Went on from the leader's snapshot at {}", installed.position());
+            log.info("Installed the leader's snapshot at {}", installed.position());
             releaseInstallPermit();
         } catch (IOException e) {
             fatalSignal.raise(FatalReason.Kind.CLOSED, "the leader's snapshot can't be loaded: " + e.getMessage());
@@ -267,7 +267,7 @@ final class ReplicatedState extends BaseStateMachine {
         }
         // Not thrown: that would leave the request in Ratis' retry cache, and a retry would hang.
         return context.build()
-                .setException(new StateMachineException("only the leader's own process proposes", null, false));
+                .setException(new StateMachineException("only the leader's own process may propose", null, false));
     }
 
     @Override
@@ -298,7 +298,7 @@ final class ReplicatedState extends BaseStateMachine {
                     "log entry " + entry.getIndex() + ": " + e.getMessage() + ": " + REMEDY);
             throw new UncheckedIOException(e);
         } catch (InvalidProtocolBufferException e) {
-            log.error("Entry {} is no batch and is passed over: {}", entry.getIndex(), e.getMessage());
+            log.error("Skipping entry {}: not a valid batch: {}", entry.getIndex(), e.getMessage());
             return new ApplyResult(before, StateDelta.NONE, List.of());
         }
         ApplyResult applied;
@@ -308,7 +308,7 @@ final class ReplicatedState extends BaseStateMachine {
             throw failUnsupported(entry, e);
         } catch (RuntimeException e) {
             // The failure is the same on every member, so reject the batch and keep the cluster running.
-            log.error("Entry {} can't be applied and is rejected", entry.getIndex(), e);
+            log.error("Failed to apply entry {}; rejecting it", entry.getIndex(), e);
             TransactionResult rejected = new TransactionResult.Rejected("it can't be applied: " + e);
             return new ApplyResult(before, StateDelta.NONE,
                     Collections.nCopies(batch.getTransactionsCount(), rejected));
@@ -331,7 +331,7 @@ final class ReplicatedState extends BaseStateMachine {
                 writer.requestSnapshot();
             } catch (IOException e) {
                 fatalSignal.raise(FatalReason.Kind.LOG_FAILED,
-                        "the data key of log entry " + entry.getIndex() + " can't be kept: " + e.getMessage());
+                        "the data key of log entry " + entry.getIndex() + " can't be stored: " + e.getMessage());
                 throw new UncheckedIOException(e);
             }
         }

@@ -126,7 +126,7 @@ final class SnapshotWriter implements AutoCloseable {
                         return;
                     }
                     // The log is complete without this snapshot, and the next one is due soon.
-                    log.warn("No snapshot at {}: {}", capture.position, e.toString());
+                    log.warn("Failed to write a snapshot at {}: {}", capture.position, e.toString());
                     Thread.sleep(RETRY_DELAY);
                 }
             }

@@ -39,7 +39,7 @@ final class VoterChanges {
         while (!isMember(voter)) {
             if (deadline.isExpired()) {
                 throw new TimeoutException(voter.peerId() + " was not admitted within " + timeout
-                        + "; it may be yet, and may be tried again");
+                        + "; the change may still complete, and can be retried");
             }
             Optional<Throwable> failure = awaitFailure(server.addVoter(voter), deadline.remaining());
             if (failure.filter(ReconfigurationTimeoutException.class::isInstance).isPresent()) {
@@ -56,7 +56,7 @@ final class VoterChanges {
     void remove(String peerId, Duration maxSilence, Duration timeout)
             throws NotLeaderException, MembershipException, TimeoutException, InterruptedException {
         if (peerId.equals(server.peerId())) {
-            throw new NotLeaderException("the leader hands over before it leaves");
+            throw new NotLeaderException("the leader must transfer leadership before it leaves");
         }
         Deadline deadline = Deadline.after(timeout);
         while (true) {
@@ -70,7 +70,7 @@ final class VoterChanges {
             }
             if (deadline.isExpired()) {
                 throw new TimeoutException(peerId + " was not removed within " + timeout
-                        + "; it may be yet, and may be tried again");
+                        + "; the change may still complete, and can be retried");
             }
             Optional<Throwable> failure =
                     awaitFailure(server.removeVoter(voters.current(), peerId), deadline.remaining());
@@ -130,9 +130,9 @@ final class VoterChanges {
             // The membership was changed concurrently.
             case SetConfigurationException conflict -> Thread.sleep(RETRY_DELAY);
             case LeaderSteppingDownException steppingDown ->
-                    throw new NotLeaderException("leadership is being given up");
+                    throw new NotLeaderException("the leader is stepping down");
             case org.apache.ratis.protocol.exceptions.NotLeaderException notLeader ->
-                    throw new NotLeaderException("this manager does not lead");
+                    throw new NotLeaderException("this manager is not the leader");
             default -> throw new MembershipException(peerId + " can't be " + action + ": " + failure.getMessage());
         }
     }

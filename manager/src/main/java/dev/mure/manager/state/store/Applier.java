@@ -107,7 +107,7 @@ public final class Applier {
                     ? Optional.of("request " + precondition.getRequestUnknown() + " was applied before")
                     : Optional.empty();
             case KIND_NOT_SET ->
-                    throw new UnsupportedEntryException("a precondition of a kind that this build does not know");
+                    throw new UnsupportedEntryException("a precondition of a kind that this version does not know");
         };
     }
 
@@ -121,7 +121,7 @@ public final class Applier {
                     draft.rollout(expected.getRolloutOf()).map(rollout -> rollout.getMeta().getVersion()).orElse(0L);
             case CLUSTER -> draft.cluster().map(cluster -> cluster.getMeta().getVersion()).orElse(0L);
             case OBJECT_NOT_SET ->
-                    throw new UnsupportedEntryException("a version of an object that this build does not know");
+                    throw new UnsupportedEntryException("a version precondition on an unknown kind of object");
         };
         return actual == expected.getVersion()
                 ? Optional.empty()
@@ -133,7 +133,7 @@ public final class Applier {
     static void requireSupported(String description, int featureLevel) {
         if (featureLevel > FeatureLevel.CURRENT) {
             throw new UnsupportedEntryException(
-                    description + " needs feature level " + featureLevel + ", this build has "
+                    description + " needs feature level " + featureLevel + ", this version supports "
                             + FeatureLevel.CURRENT + ": install the version that the other managers run");
         }
     }
@@ -145,8 +145,8 @@ public final class Applier {
             for (Mutation mutation : transaction.getMutationsList()) {
                 if (mutation.getKindCase() == Mutation.KindCase.KIND_NOT_SET) {
                     throw new UnsupportedEntryException(
-                            "the entry holds a mutation that this build does not know: install the"
-                                    + " version that the other managers run");
+                            "the entry holds a mutation that this version does not know: install the version that"
+                + " the other managers run");
                 }
             }
         }

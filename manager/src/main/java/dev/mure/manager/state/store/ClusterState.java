@@ -380,7 +380,7 @@ public final class ClusterState {
     public static ClusterState restore(SnapshotHeader header, Iterator<SnapshotRecord> records) {
         if (header.getFormat() != FIRST_FORMAT && header.getFormat() != FORMAT_WITH_LEVEL) {
             throw new UnsupportedEntryException(
-                    "snapshot format " + header.getFormat() + " is not known; this build reads formats up to "
+                    "snapshot format " + header.getFormat() + " is not known; this version reads formats up to "
                             + FORMAT_WITH_LEVEL + ": install the version that wrote it");
         }
         Applier.requireSupported("the snapshot", header.getFeatureLevel());
@@ -406,7 +406,7 @@ public final class ClusterState {
             case NAMED -> draft.putObject(record.getNamed());
             case OBJECT_NOT_SET ->
                     throw new UnsupportedEntryException(
-                            "the snapshot holds a kind of object that this build does not know");
+                            "the snapshot holds a kind of object that this version does not know");
         }
     }
 

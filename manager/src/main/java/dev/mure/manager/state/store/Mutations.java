@@ -104,7 +104,7 @@ final class Mutations {
             case SET_MESH_NUMBER -> setMeshNumber(mutation.getSetMeshNumber());
             case SET_VIRTUAL_IPS -> setVirtualIps(mutation.getSetVirtualIps());
             case KIND_NOT_SET ->
-                    throw new UnsupportedEntryException("a mutation of a kind that this build does not know");
+                    throw new UnsupportedEntryException("a mutation of a kind that this version does not know");
         };
     }
 

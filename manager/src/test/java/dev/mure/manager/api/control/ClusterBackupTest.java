@@ -86,7 +86,7 @@ class ClusterBackupTest {
             }
         });
         assertThatThrownBy(() -> control.backUpCluster(BackUpClusterRequest.getDefaultInstance()).next())
-                .hasMessageStartingWith("RESOURCE_EXHAUSTED: this manager gives 4 backups at the moment");
+                .hasMessageStartingWith("RESOURCE_EXHAUSTED: this manager is already serving 4 backups");
         context.cancel(null);
         Awaitility.await().ignoreExceptions().until(
                 () -> control.backUpCluster(BackUpClusterRequest.getDefaultInstance()).next().hasHeader());

@@ -274,7 +274,7 @@ class DashboardCallsTest extends ControlApiFixture {
         assertRefused(() -> plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance())),
                 Status.Code.FAILED_PRECONDITION, "service web has no paused rollout that could be promoted");
         assertRefused(() -> control.planRollout(PlanRolloutRequest.getDefaultInstance()), Status.Code.INVALID_ARGUMENT,
-                "change: say what is to be planned");
+                "change: specify what to plan");
         assertRefused(() -> drain("n9"), Status.Code.NOT_FOUND, "n9");
     }
 

@@ -226,7 +226,7 @@ class ImageChoiceTest {
                 .build());
         assertThat(plan.getEffect()).isEqualTo(Effect.NEW_REVISION);
         assertThat(plan.getDifferencesList())
-                .containsExactly("task.container.image: " + IMAGE + " was pushed anew: sha256:a -> sha256:b");
+                .containsExactly("task.container.image: " + IMAGE + " was pushed again: sha256:a -> sha256:b");
     }
 
     @Test
@@ -291,7 +291,7 @@ class ImageChoiceTest {
                 .setSpec(elsewhere.setName("other"))
                 .setImageChoice(ImageChoice.IMAGE_CHOICE_LOOK_UP)
                 .build());
-        assertThat(made.getWarningsList()).singleElement().asString().contains("no node that may run it can be asked");
+        assertThat(made.getWarningsList()).singleElement().asString().contains("no eligible node is available to look it up");
         assertThat(asked).hasSize(1);
     }
 
@@ -335,7 +335,7 @@ class ImageChoiceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"127.0.0.1:5001, secret, is for \"127.0.0.1:5001\"; the image is of 127.0.0.1:5000",
+    @CsvSource({"127.0.0.1:5001, secret, is for \"127.0.0.1:5001\"; but the image is from 127.0.0.1:5000",
         "127.0.0.1:5000, '', has neither a password nor a token"})
     void refusesALoginThatIsNone(String registry, String password, String message) {
         CreateServiceRequest request = CreateServiceRequest.newBuilder()

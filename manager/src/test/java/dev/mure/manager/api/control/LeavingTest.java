@@ -137,7 +137,7 @@ class LeavingTest {
         assertRefused(() -> PeerGrpc.newBlockingStub(channel).admitManager(AdmitManagerRequest.newBuilder()
                 .setClusterId(InMemoryManager.CLUSTER_ID).setNodeId("silent").setNodeName("x").setRole(role("silent"))
                 .build()), Status.Code.PERMISSION_DENIED,
-                "was removed from this cluster: to come back it needs an empty data directory");
+                "was removed from this cluster: to rejoin it needs an empty data directory");
     }
 
     @Test

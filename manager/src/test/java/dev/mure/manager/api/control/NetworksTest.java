@@ -137,9 +137,9 @@ class NetworksTest {
         "new|10.80.0.0/16|INVALID_ARGUMENT|network new: 10.80.0.0/16 overlaps 10.80.4.0/22 (eth0) on h2",
         "new|10.90.0.0/20|INVALID_ARGUMENT|network new: 10.90.0.0/20 overlaps 10.90.0.0/16 of network there",
         "new|10.127.255.0/24|INVALID_ARGUMENT"
-                + "|network new: 10.127.255.0/24 overlaps 10.127.240.0/20, by which nodes reach each other",
+                + "|network new: 10.127.255.0/24 overlaps 10.127.240.0/20, used for node-to-node traffic",
         "new|127.0.0.0/24|INVALID_ARGUMENT"
-                + "|network new: 127.0.0.0/24 overlaps 127.0.0.0/8, where every machine finds itself",
+                + "|network new: 127.0.0.0/24 overlaps 127.0.0.0/8, the loopback range",
         "new|10.80.0.0/33|INVALID_ARGUMENT|network new: 10.80.0.0/33 is not an address range: write it like"
                 + " 10.80.0.0/16",
         "new|10.80.0.0|INVALID_ARGUMENT|network new: 10.80.0.0 is not an address range: write it like 10.80.0.0/16",

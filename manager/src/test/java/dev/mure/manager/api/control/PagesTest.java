@@ -42,7 +42,7 @@ class PagesTest extends KnownServices {
                     .build());
         }
         assertThatThrownBy(() -> control.listTasks(ListTasksRequest.getDefaultInstance()))
-                .hasMessageStartingWith("RESOURCE_EXHAUSTED: the answer would have more than 16 MiB");
+                .hasMessageStartingWith("RESOURCE_EXHAUSTED: the response would exceed 16 MiB");
         // In pages it comes through to a client that takes 4 MiB.
         assertThat(tasksInPages(ListTasksRequest.newBuilder().setPageSize(1000))).hasSize(17);
     }
@@ -90,7 +90,7 @@ class PagesTest extends KnownServices {
     void refusesAPageTokenThatIsNone() {
         for (String token : List.of("x", "!", "AAAA")) {
             assertThatThrownBy(() -> control.listNodes(ListNodesRequest.newBuilder().setPageToken(token).build()))
-                    .hasMessageStartingWith("INVALID_ARGUMENT: page_token: \"" + token + "\" is none: give the");
+                    .hasMessageStartingWith("INVALID_ARGUMENT: page_token: \"" + token + "\" is invalid: use the");
         }
     }
 

@@ -211,7 +211,7 @@ class RolesTest {
         LeaveClusterResponse _ = leave("w1", false);
         assertRefused(() -> control.updateNode(UpdateNodeRequest.newBuilder().setNode("w1")
                 .setAvailability(Node.Availability.ACTIVE).build()), Status.Code.INVALID_ARGUMENT,
-                "leaves the swarm and can't be changed");
+                "is leaving the swarm and can't be changed");
     }
 
     private LeaveClusterResponse leave(String node, boolean ended) {

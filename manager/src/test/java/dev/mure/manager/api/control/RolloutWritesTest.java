@@ -107,9 +107,10 @@ class RolloutWritesTest {
     void saysWhenThereIsNothingToGoBackTo() {
         update("redis:4");
         assertRefused(() -> rollback(request -> request), Status.Code.FAILED_PRECONDITION,
-                "service web has no stable revision to go back to: name one of those kept (1, 2) as to_revision (--to)");
+                "service web has no stable revision to roll back to: specify a retained revision (1, 2) as"
+                + " to_revision (--to)");
         assertRefused(() -> rollback(request -> request.setToRevision(9)), Status.Code.NOT_FOUND,
-                "service web has no revision 9: those kept are 1, 2");
+                "service web has no revision 9: the retained revisions are 1, 2");
         assertRefused(() -> rollback(request -> request.setService("nope")), Status.Code.NOT_FOUND,
                 "service nope not found");
         assertRefused(() -> rollback(request -> request.setToRevision(1).setSpecVersion(1)), Status.Code.ABORTED,
@@ -126,7 +127,7 @@ class RolloutWritesTest {
         update("redis:4");
         task("t1", id, 1, "n1");
         assertRefused(() -> rollback(request -> request.setToRevision(2)), Status.Code.FAILED_PRECONDITION,
-                "service web is on its way to revision 2 already: resume its rollout");
+                "service web is already moving to revision 2: resume its rollout");
     }
 
     @Test
@@ -154,7 +155,7 @@ class RolloutWritesTest {
         setRevision(old, 2);
         assertRefused(() -> rollback(request -> request.setService("old").setToRevision(1)),
                 Status.Code.FAILED_PRECONDITION,
-                "revision 1 of service old can't run any more: no node is as large as what it reserves");
+                "revision 1 of service old can't run any more: no node is large enough for its reservations");
     }
 
     @Test
@@ -174,11 +175,11 @@ class RolloutWritesTest {
     @Test
     void saysWhatCanNotBeDoneToARollout() {
         assertRefused(() -> control(request -> request), Status.Code.INVALID_ARGUMENT,
-                "action: say what to do with the rollout: pause, resume, step, promote, abort or set");
+                "action: specify pause, resume, step, promote, abort or set");
         assertRefused(() -> control(request -> request.setStep(StepRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
-                "step: 0 slots are not possible: use 1 to 100000");
+                "step: 0 slots is out of range: use 1 to 100000");
         assertRefused(() -> control(request -> request.setStep(StepRollout.newBuilder().setSlots(-1))),
-                Status.Code.INVALID_ARGUMENT, "step: 4294967295 slots are not possible");
+                Status.Code.INVALID_ARGUMENT, "step: 4294967295 slots is out of range");
         assertRefused(() -> control(request -> request.setSet(SetRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
                 "set: specify what to change");
         assertRefused(
@@ -377,7 +378,7 @@ class RolloutWritesTest {
     void saysWhatIsWrongWithANodesChange() {
         put("n1", "alpha");
         assertRefused(() -> node(request -> request.setAvailabilityValue(9)), Status.Code.INVALID_ARGUMENT,
-                "availability: not known to this manager: use ACTIVE, PAUSE or DRAIN");
+                "availability: unknown value: use ACTIVE, PAUSE or DRAIN");
         assertRefused(() -> node(request -> request.addRemoveLabels("zone")), Status.Code.INVALID_ARGUMENT,
                 "label-rm: node alpha has no label \"zone\"");
         assertRefused(() -> node(request -> request.addAddLabels(label("", "x"))), Status.Code.INVALID_ARGUMENT,

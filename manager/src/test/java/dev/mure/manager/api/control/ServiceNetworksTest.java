@@ -122,7 +122,7 @@ class ServiceNetworksTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
-        "nowhere|network nowhere not found: 'mure network ls' shows those that there are",
+        "nowhere|network nowhere not found: 'mure network ls' lists the existing ones",
         "shop shop|network shop is given twice: give all its aliases at once",
         "shop id-of-shop|network shop is given twice: give all its aliases at once",
         "shop host|network host: tasks in the host network can't join other networks: leave the others out",
@@ -197,7 +197,7 @@ class ServiceNetworksTest {
         decide(new RemoveNetwork("back"));
         assertThat(Rollback.target(state.current(), service("web"))).isEmpty();
         refused(new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
-                "revision 1 of service web can't run any more: its network of the id id-of-back was removed");
+                "revision 1 of service web can't run any more: its network with id id-of-back was removed");
     }
 
     private static ServiceSpec inStack(String stack, String name, String... networks) {

@@ -175,7 +175,7 @@ class ServiceReadsTest extends KnownServices {
                 .isEqualTo("redis:4");
         assertThat(control.getService(request.build()).getService().getRevision()).isEqualTo(1);
         assertThatThrownBy(() -> control.getService(request.setRevision(7).build()))
-                .hasMessage("NOT_FOUND: service web has no revision 7: those kept are 1, 2");
+                .hasMessage("NOT_FOUND: service web has no revision 7: the retained revisions are 1, 2");
     }
 
     @Test

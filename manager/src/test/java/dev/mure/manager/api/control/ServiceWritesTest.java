@@ -93,7 +93,7 @@ class ServiceWritesTest extends ControlApiFixture {
                 .setSpec(SpecSamples.redis("redis", "redis:3.0.7"));
         ClusterState before = manager.state.current();
         assertRefused(() -> control.updateService(request.build()), Status.Code.ABORTED,
-                "if-revision: service redis is at revision 1, not 2: look at what changed and repeat the update");
+                "if-revision: service redis is at revision 1, not 2: check what changed and retry the update");
         assertThat(manager.state.current()).isSameAs(before);
         assertThat(control.updateService(request.setIfRevision(1).build()).getRevision()).isEqualTo(2);
     }

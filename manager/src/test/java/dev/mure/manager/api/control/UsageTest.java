@@ -150,8 +150,8 @@ class UsageTest extends KnownServices {
                 .extracting(node -> node.getNodeName() + ", " + node.getTasks() + ": " + node.getReason())
                 .containsExactly("away, 1: its agent is not connected", "down, 1: it is down",
                         "engine, 1: its engine hangs", "late, 1: its agent did not answer within 3s",
-                        "old, 1: its agent is of a build that does not measure",
-                        "oldest, 1: its agent is of a build that does not measure");
+                        "old, 1: its agent's version does not report usage",
+                        "oldest, 1: its agent's version does not report usage");
         assertThat(asked).doesNotContain("down", "oldest");
     }
 

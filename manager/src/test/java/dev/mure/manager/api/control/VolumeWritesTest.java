@@ -60,7 +60,7 @@ class VolumeWritesTest {
         refused(new RemoveVolume("data"),
                 "volume data is in use by service web: remove the service, or its mount, first");
         refused(new ReleaseVolume("data"),
-                "volume data keeps nobody waiting: whoever uses it runs where its data is");
+                "volume data blocks no task: every task that uses it runs on a node that has its data");
         refused(new RemoveVolume("none"), "no such volume: none");
         refused(new ReleaseVolume("none"), "no such volume: none");
     }

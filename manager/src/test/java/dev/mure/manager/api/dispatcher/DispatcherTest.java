@@ -81,7 +81,7 @@ class DispatcherTest extends AgentSessions {
             old.breakOff();
             await().until(() -> session("old").getLostClockMillis() != 0);
             try (FakeAgent early = new FakeAgent(channel).hello(hello)) {
-                assertThat(early.end().getDescription()).contains("containers of node old, which has just gone");
+                assertThat(early.end().getDescription()).contains("containers of node old, which has just disconnected");
             }
             state.apply(Mutation.newBuilder()
                     .setSetNodeState(SetNodeState.newBuilder().setNodeId("old").setState(NodeState.NODE_STATE_DOWN))
@@ -89,7 +89,7 @@ class DispatcherTest extends AgentSessions {
             try (FakeAgent heir = new FakeAgent(channel).hello(hello)) {
                 assertThat(heir.welcomed().getFormerNodeIdsList()).containsExactly("old");
                 assertThat(state.current().task("t1").orElseThrow().getStatus().getError())
-                        .isEqualTo("its machine joined anew as node new");
+                        .isEqualTo("its machine rejoined as node new");
             }
         }
     }
@@ -117,7 +117,7 @@ class DispatcherTest extends AgentSessions {
                     .withMessageContaining("UNAVAILABLE: the agent's session ended");
             assertThatExceptionOfType(StatusException.class)
                     .isThrownBy(() -> dispatcher.query("n2", question, Duration.ofSeconds(10)))
-                    .withMessageContaining("UNAVAILABLE: this manager holds no session of node n2");
+                    .withMessageContaining("UNAVAILABLE: this manager has no session with node n2");
         }
     }
 
@@ -152,7 +152,7 @@ class DispatcherTest extends AgentSessions {
             agent.welcomed();
             assertThatExceptionOfType(StatusException.class)
                     .isThrownBy(() -> dispatcher.query("n1", AgentQuestion.getDefaultInstance(), Duration.ofMillis(1)))
-                    .withMessageContaining("DEADLINE_EXCEEDED: node n1 has not answered within 1 ms");
+                    .withMessageContaining("DEADLINE_EXCEEDED: node n1 did not respond within 1 ms");
         }
     }
 
@@ -208,7 +208,7 @@ class DispatcherTest extends AgentSessions {
             first.welcomed();
             try (FakeAgent copy = new FakeAgent(channel).hello("n1", "p2")) {
                 assertThat(copy.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-                assertThat(copy.end().getDescription()).contains("at work on machine", "empty the directory");
+                assertThat(copy.end().getDescription()).contains("running on machine", "empty the directory");
             }
             assertThat(session("n1").getId()).isEqualTo("s1");
             try (FakeAgent again = new FakeAgent(channel).hello("n1", "p1")) {

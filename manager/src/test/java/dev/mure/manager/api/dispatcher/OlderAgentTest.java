@@ -119,7 +119,7 @@ class OlderAgentTest {
         assertThat(newest().getNodeId()).isEmpty();
         assertThat(newest().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent; not supported by the runtime of 1 node)"
-                        + ": can't be done: container.read_only");
+                        + ": not supported: container.read_only");
         agent("n4", 2, "container.something_else");
         assertThat(newest().getNodeId()).isEqualTo("n4");
         assertThat(told("n4")).containsExactly(newest().getId());

@@ -145,7 +145,7 @@ class EnrolmentServiceTest {
     void nobodyTakesTheIdOfAnotherNode() throws Exception {
         join(N1, trust.token(NodeRole.WORKER));
         assertThatThrownBy(() -> stub().issueCertificate(request(N1, "another")))
-                .hasMessageContaining("ALREADY_EXISTS: node " + N1 + " is in the cluster already");
+                .hasMessageContaining("ALREADY_EXISTS: node " + N1 + " is already in the cluster");
     }
 
     @Test
@@ -232,7 +232,7 @@ class EnrolmentServiceTest {
     void aNodeThatWasRemovedGetsNoCertificateAnyMore() throws Exception {
         join(N1, trust.token(NodeRole.WORKER));
         state.apply(Mutation.newBuilder().setRemoveNode(N1).build());
-        String why = "node " + N1 + " was removed from this cluster: to come back it needs an empty data directory";
+        String why = "node " + N1 + " was removed from this cluster: to rejoin it needs an empty data directory";
         assertThatThrownBy(() -> stub().issueCertificate(request(N1, "x"))).hasMessage("INVALID_ARGUMENT: " + why);
         assertThatThrownBy(() -> stub().issueCertificate(withoutToken(request(N1, "x"))))
                 .hasMessage("INVALID_ARGUMENT: " + why);

@@ -134,7 +134,7 @@ class JoinRequestTest {
         new CredentialFile(directory).write(expiredCredentials(NodeRole.WORKER));
         assertThatThrownBy(() -> join(NodeRole.WORKER, token(NodeRole.WORKER)))
                 .isInstanceOf(EnrolmentRejectedException.class)
-                .hasMessageContaining("is in the cluster already, with another key");
+                .hasMessageContaining("is already in the cluster with a different key");
     }
 
     @ParameterizedTest

@@ -233,7 +233,7 @@ class RootRotationTest {
         state.apply(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId("w1").setName("w1")
                 .setEnrolment(NodeEnrolment.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_WORKER))).build());
         assertThatThrownBy(this::rotate)
-                .hasMessageContaining("FAILED_PRECONDITION: node w1 has not said yet that it can follow");
+                .hasMessageContaining("FAILED_PRECONDITION: node w1 has not yet confirmed that it supports root rotation");
         assertThat(trust().hasRotation()).isFalse();
     }
 
@@ -248,7 +248,7 @@ class RootRotationTest {
         RotateRootResponse _ = control.rotateRoot(request);
         assertThat(root().getCertificate()).isEqualTo(request.getRootCertificate());
         assertThatThrownBy(() -> control.rotateRoot(request))
-                .hasMessageContaining("INVALID_ARGUMENT: root certificate: is the cluster's already");
+                .hasMessageContaining("INVALID_ARGUMENT: root certificate: is already the cluster's root");
         assertThatThrownBy(() -> control.rotateRoot(request.toBuilder().clearRootKey().build()))
                 .hasMessageContaining("INVALID_ARGUMENT: root certificate and key can't be read");
     }

@@ -195,7 +195,7 @@ class LeaderForwardingTest {
         leader.decisions.leading(false);
         leader.leadership.leader = Optional.of("m2");
         assertThatThrownBy(() -> create("web")).hasMessageStartingWith("UNAVAILABLE: no leader: ")
-                .hasMessageEndingWith("does not lead any more; try again");
+                .hasMessageEndingWith("is no longer the leader; try again");
     }
 
     @Test
@@ -282,7 +282,7 @@ class LeaderForwardingTest {
                         AdmitManagerRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build()))
                 .hasMessageStartingWith("INVALID_ARGUMENT: a manager that joins must name");
         assertThatThrownBy(() -> peer.report(ReportRequest.newBuilder().setManagerId("m1").build()))
-                .hasMessageStartingWith("INVALID_ARGUMENT: a manager speaks for itself only");
+                .hasMessageStartingWith("INVALID_ARGUMENT: a manager may act only for itself");
         long index = peer.report(ReportRequest.newBuilder()
                 .setManagerId("m2")
                 .addOpened(SessionOpened.newBuilder().setNodeId("n1").setNodeName("one").setSessionId("s1"))
@@ -304,8 +304,8 @@ class LeaderForwardingTest {
                 .setDataKeyId(1)
                 .build();
         assertThatThrownBy(() -> peer.admitManager(late))
-                .hasMessage("FAILED_PRECONDITION: the manager has the data keys"
-                        + " up to 1, the cluster is at 2: it has to get them first");
+                .hasMessage("FAILED_PRECONDITION: the manager has the data keys up to 1, the cluster is at 2: it"
+                + " must fetch the missing keys first");
         assertThatThrownBy(() -> peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId("other").build()))
                 .hasMessageStartingWith("FAILED_PRECONDITION: the manager wants to join cluster \"other\"");
         assertThat(peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build())

@@ -113,7 +113,8 @@ class CallLoggerTest {
         Awaitility.await().atMost(SOON).until(() -> lines.list.size() == 1);
         assertThat(lines.list.getFirst().getFormattedMessage())
                 .startsWith(
-                        "Control/UpdateNode of an operator on a manager's machine, passed on by another manager: OK in ");
+                        "Control/UpdateNode of an operator on a manager's machine, forwarded by another manager: OK"
+                + " in ");
     }
 
     @Test

@@ -251,7 +251,7 @@ class ConnectBridgeTest extends HttpServerFixture {
                             .toByteArray();
             RawHttp.Whole refused = reader.post("/mure.v1.Control/CreateService", "application/proto", create);
             assertThat(refused.status()).isEqualTo(403);
-            assertThat(refused.text()).contains("CreateService is not for read-only operator bob");
+            assertThat(refused.text()).contains("CreateService is not allowed for read-only operator bob");
             for (String secret : List.of("GetJoinToken", "IssueClientCertificate")) {
                 assertThat(reader.post("/mure.v1.Control/" + secret, "application/json", utf8("{}")).status())
                         .isEqualTo(403);

@@ -357,8 +357,8 @@ class DockerApiHandlerTest extends HttpServerFixture {
             POST | /swarm/update               | {"Orchestration":{"TaskHistoryRetentionLimit":4294967299}} | 400 | must be from 0 to 1000
             GET  | /tasks/none/logs?stdout=1   |                               | 404 | task none not found
             GET  | /containers/web/json        |                               | 404 | no such container: web
-            GET  | /containers/json            |                               | 501 | ask the engine of a node
-            POST | /containers/create          | {}                            | 501 | ask the engine of a node
+            GET  | /containers/json            |                               | 501 | use a node's engine
+            POST | /containers/create          | {}                            | 501 | use a node's engine
             GET  | /events?until=soon          |                               | 400 | invalid until 'soon': expected a time in seconds since 1970
             GET  | /events?since=2&until=1.5   |                               | 400 | since: is after until
             GET  | /events?filters=%7B%22x%22%3A%5B%5D%7D |                    | 400 | invalid filter 'x'
@@ -441,7 +441,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
                     + "Content-Type: application/json\r\nContent-Length: " + 2 * WEB.length() + "\r\n\r\n" + WEB)));
             client.shutdownOutput();
             assertThat(Channels.newInputStream(client)).asString(StandardCharsets.UTF_8)
-                    .contains("{\"message\":\"", "the request body broke off");
+                    .contains("{\"message\":\"", "the request body is truncated");
         }
         assertThat(get("/services").getAsJsonArray()).isEmpty();
     }

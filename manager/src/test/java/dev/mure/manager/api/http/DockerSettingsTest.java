@@ -101,6 +101,6 @@ class DockerSettingsTest extends HttpServerFixture {
                 {"Name":"n","IPAM":{"Config":[{"Subnet":"10.9.0.0/16","%s":"%s"}]}}""".formatted(field, value));
 
         assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.text()).contains("IPAM.Config." + field, "is no part of the subnet");
+        assertThat(answer.text()).contains("IPAM.Config." + field, "is not within the subnet");
     }
 }

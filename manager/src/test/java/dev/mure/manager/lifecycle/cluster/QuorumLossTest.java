@@ -18,8 +18,8 @@ class QuorumLossTest {
             new QuorumLoss.UnreachableManager("m3", "10.0.0.3:7370", Instant.parse("2026-11-24T23:59:59Z"));
 
     private static final String WHAT_TO_DO =
-            "more than half must be online: start them again, or, only if they are gone for"
-                    + " good, make a new cluster of one that is left with 'mure manager recover'";
+            "more than half must be online: start them again, or, only if they are gone for good, recover the"
+                + " cluster from a remaining one with 'mure manager recover'";
 
     @Test
     void saysWhoIsMissingSinceWhen() {

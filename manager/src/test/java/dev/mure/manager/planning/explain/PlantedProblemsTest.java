@@ -88,7 +88,7 @@ class PlantedProblemsTest {
                     return spec;
                 }).scale(2), ProblemKind.MAX_REPLICAS_REACHED, "web.2",
                         "no suitable node (max replicas per node limit exceed on 1 node)",
-                        "n1: it has as many tasks of the service as it may have",
+                        "n1: it already has the service's maximum replicas per node",
                         RUN + "--replicas-max-per-node 2 web"),
                 new Planted("host port taken by another service",
                         other(sized(1), publishing(8080)).update(publishing(8080))
@@ -125,7 +125,7 @@ class PlantedProblemsTest {
                 new Planted("engine without a cgroup controller", describe(sized(1), "n1",
                         agent -> agent.addUnsupported("resources.limits.nano_cpus")).update(limited(CPU, 0)).scale(1),
                         ProblemKind.NOT_SUPPORTED, "web.1", "no suitable node (not supported by the runtime of 1 node)",
-                        "n1: can't be done: resources.limits.nano_cpus", RUN + "--limit-cpu 0 web"),
+                        "n1: not supported: resources.limits.nano_cpus", RUN + "--limit-cpu 0 web"),
                 new Planted("agent too old for the spec", describe(sized(1), "n1", agent -> agent.setFeatureLevel(1)
                         .setMureVersion("0.9")).update(spec -> {
                             spec.getContainerBuilder().setReadOnly(true);
@@ -157,7 +157,7 @@ class PlantedProblemsTest {
                         sized(1).availability("n1", Node.Availability.PAUSE).remove()
                                 .settle().createGlobal("v1"),
                         ProblemKind.NODES_NOT_IN_USE, "web",
-                        "no task: no node that could have it takes new tasks", "",
+                        "no task: no eligible node accepts new tasks", "",
                         "mure node update --availability active n1"),
                 new Planted("its data is on a node that is down", stored().nodeDown("n1").settleFor(1_000),
                         ProblemKind.DATA_ELSEWHERE,
@@ -171,7 +171,7 @@ class PlantedProblemsTest {
                         "web.1", "its data (data) is on n1, which left the cluster", "", "mure volume release data"),
                 new Planted("its data is not where its constraints lead",
                         stored().update(only("node.id==n2")).settleFor(1_000), ProblemKind.DATA_ELSEWHERE,
-                        "web.1", "its data (data) is on n1, and its constraints lead elsewhere", "",
+                        "web.1", "its data (data) is on n1, but its constraints require another node", "",
                         "mure volume release data"),
                 new Planted("its data is on a node that has the name of another",
                         stored().commit(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n2").setName("n1")
@@ -526,7 +526,7 @@ class PlantedProblemsTest {
                 "task: unhealthy container: no peers");
 
         assertThat(all(failed, ManagerObservations.HEALTHY).getFirst().getStep())
-                .contains("have them call web.1, web.2 and so on: web and tasks.web lead to healthy tasks only");
+                .contains("have them call web.1, web.2 and so on: web and tasks.web resolve to healthy tasks only");
     }
 
     @Test

@@ -175,8 +175,8 @@ class RolloutViewsTest {
     void isInACrashLoop() {
         task(1, NEW, TaskState.TASK_STATE_READY, task -> task.setRestart(
                 Restart.newBuilder().setInARow(4).setNotBeforeClockMillis(NOW + 35_000)));
-        assertThat(waiting()).containsExactly("web.1 crash loop: 4 restarts in a row, next in 35s"
-                + " (why it ended is not known any more: the task history limit is 1)");
+        assertThat(waiting()).containsExactly("web.1 crash loop: 4 restarts in a row, next in 35s (its exit reason is no longer"
+                + " known: the task history limit is 1)");
     }
 
     @Test
@@ -195,7 +195,7 @@ class RolloutViewsTest {
         running(2, OLD);
         assertThat(waiting()).containsExactly("delay: 8s left until the next slot");
         assertThat(view(rollout -> rollout.setCanaryUntilClockMillis(NOW + 30_000)).getWaitingForList())
-                .containsExactly("canary: promoted in 30s if all of it stays good");
+                .containsExactly("canary: promoted in 30s if all its tasks stay healthy");
     }
 
     @Test
@@ -218,7 +218,7 @@ class RolloutViewsTest {
     void saysWhenTheProgressDeadlineIsNear() {
         begun(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> {});
         assertThat(view(rollout -> rollout.setProgressDeadlineClockMillis(NOW + 20_000)).getWaitingForList())
-                .containsExactly("web.1 is starting on alpha", "progress-deadline: 20s left for a slot to get good");
+                .containsExactly("web.1 is starting on alpha", "progress-deadline: 20s left for a slot to become healthy");
     }
 
     @Test
@@ -229,24 +229,25 @@ class RolloutViewsTest {
                 .setError("task: non-zero exit (1)")
                 .build();
         assertThat(paused(PauseCause.PAUSE_CAUSE_FAILURE, rollout -> rollout.setFailure(failure))).isEqualTo(
-                "paused: web.2 failed on node alpha: task: non-zero exit (1): update to a mended image, resume or roll back");
+                "paused: web.2 failed on node alpha: task: non-zero exit (1): update to a fixed image, resume or"
+                + " roll back");
         assertThat(paused(PauseCause.PAUSE_CAUSE_FAILURE,
                 rollout -> rollout.setFailure(RolloutFailure.newBuilder().setSlot(1))))
-                .isEqualTo("paused: web.1 failed: update to a mended image, resume or roll back");
+                .isEqualTo("paused: web.1 failed: update to a fixed image, resume or roll back");
         assertThat(paused(PauseCause.PAUSE_CAUSE_NO_PROGRESS, rollout -> rollout.setFailure(failure)))
-                .isEqualTo("paused: no slot got good within the progress deadline of 10m0s (last: web.2 failed on node"
-                        + " alpha: task: non-zero exit (1)): update to a mended image, resume or roll back");
+                .isEqualTo("paused: no slot got good within the progress deadline of 10m0s (last: web.2 failed on"
+                + " node alpha: task: non-zero exit (1)): update to a fixed image, resume or roll back");
         assertThat(paused(PauseCause.PAUSE_CAUSE_REQUEST, rollout -> rollout))
-                .isEqualTo("paused by request: resume to go on");
+                .isEqualTo("paused by request: resume to continue");
         assertThat(paused(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout))
-                .isEqualTo("canary: the first slots are done: promote or resume to go on");
+                .isEqualTo("canary: the first slots are done: promote or resume to continue");
         assertThat(paused(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.setCanaryUntilClockMillis(NOW + 8_000)))
-                .isEqualTo("canary: promoted in 8s if all of it stays good");
+                .isEqualTo("canary: promoted in 8s if all its tasks stay healthy");
         assertThat(paused(PauseCause.PAUSE_CAUSE_STAGE,
                 rollout -> rollout.addSlots(SlotProgress.newBuilder().setSlot(1).setGood(true))))
-                .isEqualTo("stage: 1 slots are done: resume to go on to the next, promote to go on to the end");
+                .isEqualTo("stage: 1 slots are done: resume to continue to the next stage, or promote to finish");
         assertThat(paused(PauseCause.PAUSE_CAUSE_STEP, rollout -> rollout))
-                .isEqualTo("step: the slots asked for are done: step again or resume to go on");
+                .isEqualTo("step: the requested slots are done: step again or resume to continue");
     }
 
     private String paused(PauseCause cause, UnaryOperator<Rollout.Builder> change) {

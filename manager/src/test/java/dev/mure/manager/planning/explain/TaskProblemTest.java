@@ -56,7 +56,7 @@ class TaskProblemTest {
                 .settleFor(20_000);
         web.update(spec -> spec.setRestart(spec.getRestart().toBuilder().setMaxAttempts(0)));
         assertThat(new TaskProblem(web.state()).describe(web.state().tasksOfSlot("web", 2).getLast()))
-                .endsWith("; not started again: its restart policy was another one when it ended");
+                .endsWith("; not started again: it had a different restart policy when it exited");
     }
 
     @Test

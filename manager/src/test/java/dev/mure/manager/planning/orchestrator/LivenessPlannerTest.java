@@ -26,7 +26,7 @@ class LivenessPlannerTest {
         cluster.pass(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
         assertThat(cluster.state().node("n1").orElseThrow().getMessage())
-                .isEqualTo("agent not heard from since 2023-11-14T22:13:21Z, longer than the grace of 5s");
+                .isEqualTo("agent not heard from since 2023-11-14T22:13:21Z, longer than the grace period of 5s");
     }
 
     /** Three missed heartbeats and four seconds leave its tasks one more to run elsewhere within eight. */
@@ -45,7 +45,7 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
         cluster.pass(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
-        assertThat(cluster.state().node("n1").orElseThrow().getMessage()).endsWith("longer than the grace of 15s");
+        assertThat(cluster.state().node("n1").orElseThrow().getMessage()).endsWith("longer than the grace period of 15s");
     }
 
     @Test

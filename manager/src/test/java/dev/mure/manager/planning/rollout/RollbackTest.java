@@ -60,7 +60,7 @@ class RollbackTest {
                 .update("crash2")
                 .settle();
         assertThat(web.update()).startsWith("paused: update paused due to failure or early termination of task ")
-                .endsWith("; there is no stable revision to go back to");
+                .endsWith("; there is no stable revision to roll back to");
     }
 
     @Test
@@ -190,12 +190,10 @@ class RollbackTest {
     void whatIsFinishedOrTurnedBackAlreadyCannotBeAborted() {
         Scenario web = stable(2).update("v2").settleFor(10_000);
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Rejected("service web has no update in progress: to go back from"
-                        + " a finished one use `service rollback`"));
+                .isEqualTo(new RolloutControl.Outcome.Rejected("service web has no update in progress: to roll back a finished one, use `service rollback`"));
         web.rollback();
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Rejected("service web is on its way back already, to revision 1:"
-                        + " pause it, or update the service"));
+                .isEqualTo(new RolloutControl.Outcome.Rejected("service web is already rolling back to revision 1: pause it, or update the service"));
     }
 
     @Test

@@ -173,7 +173,7 @@ class RolloutStagesTest {
         web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.steer(RolloutControl.step(web.state(), web.service(), 2, web.now())).settleFor(10_000);
         assertThat(web.running("v2")).isEqualTo(2);
-        assertThat(web.update()).isEqualTo("paused: update paused after the steps asked for, 2 of 5 tasks");
+        assertThat(web.update()).isEqualTo("paused: update paused after the requested steps, 2 of 5 tasks");
         web.steer(RolloutControl.step(web.state(), web.service(), 1, web.now())).settleFor(10_000);
         assertThat(web.running("v2")).isEqualTo(3);
         web.resume().settleFor(6_000);

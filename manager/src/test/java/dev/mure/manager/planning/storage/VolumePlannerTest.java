@@ -324,8 +324,8 @@ class VolumePlannerTest {
         Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000).nodeBack("n1");
         only(web, "n1");
         assertThat(web.placement()).as("the old one serves meanwhile").isEqualTo("1@n2 1@");
-        assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n2, and its constraints lead"
-                + " elsewhere; 'mure volume release data' lets it start there");
+        assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n2, but its constraints require another node; 'mure volume"
+                + " release data' lets it start there");
         release(web).leaderChange().settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1");
         assertThat(data(web)).isEqualTo("n1:1 n2:");

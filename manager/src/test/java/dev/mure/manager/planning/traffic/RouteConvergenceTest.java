@@ -145,7 +145,7 @@ class RouteConvergenceTest {
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         pass(RouteConvergence.GRACE_MILLIS);
         assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(trouble("t1")).isEqualTo("stops when its connections have ended, or its drain period has");
+        assertThat(trouble("t1")).isEqualTo("stops when its connections have ended, or its drain period is over");
         pass(90_000 + HeldStops.MAX_HOLD_MILLIS);
         long _ = stop("t2");
         assertThat(trouble("t1")).as("it got its stop signal").isEmpty();

@@ -39,7 +39,7 @@ class BackupContentTest {
                 .isInstanceOf(IOException.class).hasMessageStartingWith("is damaged: ");
         assertThatThrownBy(() -> read(HEADER, new byte[0])).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> read(HEADER.toBuilder().setClusterId("other").build(), whole))
-                .hasMessage("is damaged: it does not hold what its header says");
+                .hasMessage("is damaged: its content does not match its header");
     }
 
     @Test
@@ -48,7 +48,7 @@ class BackupContentTest {
         for (BackupHeader newer : List.of(HEADER.toBuilder().setContentFormat(2).build(),
                 HEADER.toBuilder().setFeatureLevel(FeatureLevel.CURRENT + 1).build())) {
             assertThatThrownBy(() -> read(newer, whole)).isInstanceOf(UnsupportedEntryException.class)
-                    .hasMessageEndingWith("use the build that wrote it, Mure 9");
+                    .hasMessageEndingWith("use the version that wrote it, Mure 9");
         }
     }
 

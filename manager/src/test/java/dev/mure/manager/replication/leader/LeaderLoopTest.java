@@ -309,7 +309,7 @@ class LeaderLoopTest {
         Future<String> slow = client(held);
         held.begun.await();
         assertThatThrownBy(() -> leadership.commit(put("n2"), SHORT)).isInstanceOf(NotLeadingException.class)
-                .hasMessage("the leader is too busy: not begun within 50 ms");
+                .hasMessage("the leader is too busy: not started within 50 ms");
         held.goOn.countDown();
         commit(proposed.take());
         assertThat(slow.get()).isEqualTo("n1 at 1");

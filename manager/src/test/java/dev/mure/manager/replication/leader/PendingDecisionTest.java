@@ -22,7 +22,7 @@ class PendingDecisionTest {
     void whoWaitedInVainKnowsThatNothingWasBegun() {
         ticket.expire(OVER);
         assertThatThrownBy(ticket::await).isInstanceOf(NotLeadingException.class)
-                .hasMessage("the leader is too busy: not begun within 50 ms");
+                .hasMessage("the leader is too busy: not started within 50 ms");
         assertThat(ticket.claim()).isFalse();
     }
 

@@ -108,7 +108,7 @@ class DamagedLogTest {
         Files.delete(logFile(settings));
         assertThatThrownBy(() -> RaftBootstrap.restart(settings, TestCluster.inClear()))
                 .isInstanceOf(RaftStartException.class)
-                .hasMessageContaining("but this manager had applied all up to");
+                .hasMessageContaining("but this manager had applied entries up to");
     }
 
     private RaftSettings stoppedMember() throws Exception {

@@ -59,7 +59,7 @@ class DamagedMetadataTest {
             Files.delete(VotersFile.path(settings));
             Files.write(VotersFile.ratisPath(settings, member.identity()), new byte[]{1, 2, 3});
             assertThatThrownBy(() -> cluster.restart(member)).isInstanceOf(RaftStartException.class)
-                    .hasMessageContaining("raft-meta.conf does not say who the members are")
+                    .hasMessageContaining("raft-meta.conf does not list the members")
                     .hasMessageContaining("join as a new manager");
         }
     }

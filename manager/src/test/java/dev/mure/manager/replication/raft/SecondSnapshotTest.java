@@ -33,7 +33,7 @@ class SecondSnapshotTest {
         try (TestCluster cluster = TestCluster.withSmallSnapshots(dir).grow(3);
                 LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
                         "successfully install the entire snapshot", installed::countDown);
-                LogHook _ = LogHook.when(ReplicatedState.class.getName(), "Went on from the leader's snapshot",
+                LogHook _ = LogHook.when(ReplicatedState.class.getName(), "Installed the leader's snapshot",
                         () -> {
                             boolean _ = Uninterruptibles.awaitUninterruptibly(installed, TO_BE_NOTED);
                         })) {

@@ -77,7 +77,7 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
         BlockingCall<Void, WatchEventsResponse> client = BlockingCall.serverStreaming(out);
         if (!permits.tryAcquire()) {
             client.fail(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "this manager has " + Limits.WATCHES + " clients that follow events: end some, or ask another one")
+                    "this manager has " + Limits.WATCHES + " clients following events: close some, or use another manager")
                     .asException());
             return;
         }
@@ -163,11 +163,11 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
                 client.write(WatchEventsResponse.newBuilder().setIndex(sentIndex).build());
             }
         }
-        throw Status.UNAVAILABLE.withDescription("this manager is stopping; ask another one").asException();
+        throw Status.UNAVAILABLE.withDescription("this manager is stopping; try another").asException();
     }
 
     private static Instant toInstant(String field, Timestamp time) throws RejectedException {
-        RequestChecks.require(Timestamps.isValid(time), field + ": no time between the years 1 and 9999");
+        RequestChecks.require(Timestamps.isValid(time), field + ": must be a time between the years 1 and 9999");
         return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
     }
 
@@ -209,7 +209,7 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
             for (Label filter : filters) {
                 RequestChecks.require(EventDocument.FILTERS.contains(filter.getKey())
                         || EventDocument.ENGINE_FILTERS.contains(filter.getKey()),
-                        "filters: " + SpecValidation.quote(filter.getKey()) + " is none: there are "
+                        "filters: " + SpecValidation.quote(filter.getKey()) + " is not a valid filter: use one of "
                                 + String.join(", ", EventDocument.FILTERS));
             }
             return new EventFilter(filters.stream().collect(

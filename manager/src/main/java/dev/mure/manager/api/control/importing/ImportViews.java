@@ -115,7 +115,7 @@ final class ImportViews {
         }
         if (slot.desiredTasks().isEmpty() || last.getRestart().getInARow() >= CRASH_LOOP_RESTARTS) {
             Task terminated = slot.tasks().reversed().stream().filter(TaskStates::isTerminal).findFirst().orElse(last);
-            return Optional.of(taskProgress(terminated, Progress.FAILED, "ends again and again"));
+            return Optional.of(taskProgress(terminated, Progress.FAILED, "keeps exiting"));
         }
         return Optional.of(taskProgress(last, Progress.UNDER_WAY, "is starting"));
     }

@@ -95,7 +95,7 @@ public final class LeaveSwarm {
             throw rejection(problem.get());
         }
         actions.transferLeadership();
-        throw new NotLeadingException("this manager is to be a worker, and handed leadership over");
+        throw new NotLeadingException("this manager is being demoted and has transferred leadership");
     }
 
     private boolean hasAgent() {
@@ -114,15 +114,15 @@ public final class LeaveSwarm {
                 Thread.sleep(RETRY_DELAY);
             }
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.warn("The agent of this node was not told to leave: {}", e.getMessage());
+            log.warn("Failed to notify this node's agent to leave: {}", e.getMessage());
         }
     }
 
     private static void rejectUnlessForced(Optional<String> problem, boolean force) throws RejectedException {
         if (problem.isPresent() && !force) {
             throw rejection("You are attempting to leave the swarm on a node that is participating as a manager: "
-                    + problem.get() + ". Use `--force` to leave all the same; the vote of this manager stays then"
-                    + " until its node is removed.");
+                    + problem.get() + ". Use `--force` to leave anyway; this manager then remains a voter until its node is"
+                + " removed.");
         }
     }
 

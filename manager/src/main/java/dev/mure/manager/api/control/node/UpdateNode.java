@@ -33,7 +33,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
                     "update out of sequence: node " + node.getName()
                             + " is at version " + node.getSpecVersion() + ", not "
                             + Long.toUnsignedString(request.getSpecVersion())
-                            + ": read it again and repeat the change");
+                            + ": read it again and retry the change");
         }
         PutNode changed = PutNode.newBuilder()
                 .setId(node.getId())
@@ -43,7 +43,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
                         .applyTo("node " + node.getName(), node.getLabelsList()))
                 .build();
         RequestChecks.require(!node.getLeaving(), "node " + node.getName()
-                + " leaves the swarm and can't be changed: remove it with 'mure node rm' when it is down");
+                + " is leaving the swarm and can't be changed: remove it with 'mure node rm' when it is down");
         boolean unchanged = changed.getAvailability() == node.getAvailability()
                 && changed.getLabelsList().equals(node.getLabelsList());
         List<Mutation> mutations = new ArrayList<>();
@@ -63,7 +63,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
             case CERTIFICATE_ROLE_MANAGER -> isManager(node) ? List.of() : List.of(promotion(node));
             case CERTIFICATE_ROLE_WORKER -> isWorker(node) ? List.of() : demotion(pending, node, nowMillis);
             case UNRECOGNIZED -> throw new RejectedException(RejectedException.Kind.INVALID,
-                    "role: not known to this manager: use WORKER or MANAGER");
+                    "role: unknown value: use WORKER or MANAGER");
         };
     }
 
@@ -96,7 +96,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
 
     private Node.Availability availability(Node node) throws RejectedException {
         RequestChecks.require(request.getAvailability() != Node.Availability.UNRECOGNIZED,
-                "availability: not known to this manager: use ACTIVE, PAUSE or DRAIN");
+                "availability: unknown value: use ACTIVE, PAUSE or DRAIN");
         return request.getAvailability() == Node.Availability.AVAILABILITY_UNSPECIFIED
                 ? node.getAvailability()
                 : request.getAvailability();

@@ -59,7 +59,7 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
         if (cluster.getMeshSubnet().isEmpty()) {
             AddressRange mesh =
                     allocated.with(range, "").freeForMesh()
-                            .orElseThrow(() -> noFreeRange("by which nodes reach each other"));
+                            .orElseThrow(() -> noFreeRange("for node-to-node traffic"));
             mutations.add(Mutation.newBuilder()
                     .setPutCluster(cluster.toBuilder().setMeshSubnet(mesh.toString()))
                     .build());
@@ -155,7 +155,7 @@ public record CreateNetwork(String id, CreateNetworkRequest request) implements 
     private RejectedException noFreeRange(String description) {
         return new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "network " + request.getName()
                 + ": no range " + description
-                + " is free on all nodes: remove networks that nobody uses, or give a smaller --subnet");
+                + " is free on all nodes: remove unused networks, or give a smaller --subnet");
     }
 
     private static List<Label> sortedByKey(List<Label> labels) {

@@ -12,7 +12,7 @@ final class FileKinds {
 
     static KindCase of(FileKind kind) throws RejectedException {
         RequestChecks.require(kind == FileKind.FILE_KIND_SECRET || kind == FileKind.FILE_KIND_CONFIG,
-                "kind: say whether a secret or a config is meant");
+                "kind: specify secret or config");
         return kind == FileKind.FILE_KIND_SECRET ? KindCase.SECRET : KindCase.CONFIG;
     }
 }

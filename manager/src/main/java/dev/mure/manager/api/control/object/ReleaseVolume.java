@@ -21,7 +21,7 @@ public record ReleaseVolume(String name) implements Decision<ReleaseVolumeRespon
         NamedObject released = SlotRelease.of(pending, volume);
         if (released.equals(volume)) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
-                    + " keeps nobody waiting: whoever uses it runs where its data is");
+                    + " blocks no task: every task that uses it runs on a node that has its data");
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder().setPutObject(released).build());
         return new DecisionResult<>(mutations, Optional.empty(),

@@ -104,7 +104,7 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
             throw new RejectedException(RejectedException.Kind.CONFLICT,
                     "update out of sequence: " + FileReference.kindName(kind) + ' '
                             + current.getName() + " is at version " + current.getMeta().getVersion() + ", not "
-                            + Long.toUnsignedString(request.getVersion()) + ": read it again and repeat the change");
+                            + Long.toUnsignedString(request.getVersion()) + ": read it again and retry the change");
         }
     }
 

@@ -84,7 +84,7 @@ public final class ClusterWatches implements ControlMethods.MethodGroup, AutoClo
     private synchronized void register() throws StatusException {
         if (++watchers > Limits.WATCHES) {
             throw Status.RESOURCE_EXHAUSTED.withDescription("this manager has " + Limits.WATCHES
-                    + " clients that watch the cluster: end some, or watch at another manager").asException();
+                    + " clients watching the cluster: close some, or use another manager").asException();
         }
     }
 
@@ -114,7 +114,7 @@ public final class ClusterWatches implements ControlMethods.MethodGroup, AutoClo
             }
             lastSent = tick.overview;
         } while (!closed.await(tick.nextRefresh.remaining().toNanos(), TimeUnit.NANOSECONDS));
-        throw Status.UNAVAILABLE.withDescription("this manager is stopping; watch at another").asException();
+        throw Status.UNAVAILABLE.withDescription("this manager is stopping; try another").asException();
     }
 
     /** Waits for a linearizable read, so that a client sees its own recent writes. */

@@ -53,14 +53,14 @@ record ControlRollout(ControlRolloutRequest request) implements Decision<Control
             case ABORT -> abort(pending, service, nowMillis);
             case SET -> RolloutControl.set(pending, service, validatedChanges(request.getSet()));
             case ACTION_NOT_SET -> throw new RejectedException(RejectedException.Kind.INVALID,
-                    "action: say what to do with the rollout: pause, resume, step, promote, abort or set");
+                    "action: specify pause, resume, step, promote, abort or set");
         };
     }
 
     private static int validatedSlots(StepRollout step) throws RejectedException {
         int slots = step.getSlots();
         RequestChecks.require(slots >= 1 && slots <= SpecValidation.MAX_REPLICAS, "step: "
-                + Integer.toUnsignedString(slots) + " slots are not possible: use 1 to " + SpecValidation.MAX_REPLICAS);
+                + Integer.toUnsignedString(slots) + " slots is out of range: use 1 to " + SpecValidation.MAX_REPLICAS);
         return slots;
     }
 

@@ -60,13 +60,13 @@ final class ImageLookup {
         Outcome outcome = queryAgents(state, task, login, timeLeft);
         if (outcome.rejectedByRegistry()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, outcome.error()
-                    + "; nothing was changed (--no-resolve-image goes on without looking)");
+                    + "; nothing was changed (--no-resolve-image skips the lookup)");
         }
         return outcome.error().isEmpty()
                 ? new ResolvedImage(Optional.of(outcome.digest()).filter(value -> !value.isEmpty()), List.of())
                 : ResolvedImage
-                        .warning("image " + task.getContainer().getImage() + " could not be accessed on a registry"
-                                + " to record its digest: all nodes will run what the first of them finds ("
+                        .warning("image " + task.getContainer().getImage() + " could not be accessed on a registry to record its digest: all nodes will run the"
+                + " image that the first node resolves ("
                                 + outcome.error() + ")");
     }
 
@@ -113,7 +113,7 @@ final class ImageLookup {
         AgentQuestion query = AgentQuestion.newBuilder().setLookUpImage(request).build();
         Duration half = timeLeft.dividedBy(2);
         Deadline deadline = Deadline.after(half.compareTo(MAX_TIMEOUT) < 0 ? half : MAX_TIMEOUT);
-        String lastFailure = "no node that may run it can be asked";
+        String lastFailure = "no eligible node is available to look it up";
         for (Node node : candidates(state, task)) {
             if (deadline.isExpired()) {
                 break;

@@ -99,7 +99,7 @@ public final class ImageResolver {
         if (Caller.current().kind() == Caller.Kind.READER) {
             return lookUp && supplied.digest().isEmpty()
                     ? ResolvedImage
-                            .warning("the image was not looked up: only who may update a service may ask registries")
+                            .warning("the image was not looked up: querying registries requires permission to update services")
                     : supplied;
         }
         Service service = ObjectLookup.service(state, request.getService());

@@ -96,7 +96,7 @@ final class IngressPorts {
                 .findFirst();
         if (claimed.isPresent()) {
             throw new RejectedException(RejectedException.Kind.INVALID,
-                    "publish: port " + claimed.get() + " is Mure's own on "
+                    "publish: port " + claimed.get() + " is reserved by Mure on "
                             + reserved.get(claimed.get()) + ": choose another one");
         }
     }

@@ -50,11 +50,11 @@ public final class PinnedFiles {
         String displayName = ObjectLookup.formatReference(name.isEmpty() ? id : name);
         NamedObject found = (id.isEmpty() ? state.objectNamed(kind, name) : new FileReference(kind, id, name).in(state))
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND, kindName + " " + displayName
-                        + " not found: 'mure " + kindName + " ls' shows those that there are"));
+                        + " not found: 'mure " + kindName + " ls' lists the existing ones"));
         if (!name.isEmpty() && !found.getName().equalsIgnoreCase(name)) {
             throw new RejectedException(RejectedException.Kind.INVALID,
                     kindName + " " + displayName + ": the id " + ObjectLookup.formatReference(id)
-                            + " is that of " + found.getName());
+                            + " belongs to " + found.getName());
         }
         return found;
     }

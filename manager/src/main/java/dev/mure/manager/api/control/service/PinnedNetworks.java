@@ -48,7 +48,7 @@ public final class PinnedNetworks {
             String displayName = ObjectLookup.formatReference(network.getTarget());
             NamedObject found = ObjectLookup.exact(state, KindCase.NETWORK, network.getTarget())
                     .orElseThrow(() -> new RejectedException(RejectedException.Kind.NOT_FOUND,
-                            "network " + displayName + " not found: 'mure network ls' shows those that there are"));
+                            "network " + displayName + " not found: 'mure network ls' lists the existing ones"));
             if (!seenIds.add(found.getId())) {
                 throw new RejectedException(RejectedException.Kind.INVALID,
                         "network " + found.getName() + " is given twice: give all its aliases at once");

@@ -23,7 +23,7 @@ public record RequestLogin(Optional<RegistryLogin> login) {
         if (login.isPresent()) {
             String registry = ImageName.parse(task.getContainer().getImage()).registry();
             RequestChecks.require(login.get().getRegistry().equals(registry), "registry login: is for "
-                    + SpecValidation.quote(login.get().getRegistry()) + ", the image is of " + registry);
+                    + SpecValidation.quote(login.get().getRegistry()) + ", but the image is from " + registry);
             RequestChecks.require(!login.get().getPassword().isEmpty() || !login.get().getIdentityToken().isEmpty(),
                     "registry login: has neither a password nor a token");
         }

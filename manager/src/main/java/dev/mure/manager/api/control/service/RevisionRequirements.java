@@ -57,7 +57,7 @@ final class RevisionRequirements {
                         .map(reference -> reference + ", which it refers to, was removed");
         return removed
                 .or(() -> TaskNetworks.firstMissing(state, spec)
-                        .map(id -> "its network of the id " + id + " was removed"))
+                        .map(id -> "its network with id " + id + " was removed"))
                 .or(() -> PinnedNetworks.findNameConflict(state, service.getId(), service.getName(), spec))
                 .or(() -> IngressPorts.findConflict(state, service.getId(), spec)).or(this::unmetNodeRequirement);
     }
@@ -80,7 +80,7 @@ final class RevisionRequirements {
         }
         List<Node> largeEnough = compatible.stream().filter(node -> isLargeEnough(node.getDescription())).toList();
         return largeEnough.isEmpty()
-                ? Optional.of("no node is as large as what it reserves")
+                ? Optional.of("no node is large enough for its reservations")
                 : portConflictOnAll(largeEnough);
     }
 

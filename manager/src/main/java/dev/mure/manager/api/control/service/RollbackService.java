@@ -34,7 +34,7 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
         }
         if (service.hasJob()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
-                    + " is a job, and what it did can't be taken back: update it, and it runs anew");
+                    + " is a job and can't be rolled back: update it to run it again");
         }
         Revision target = target(pending, service);
         if (target.getNumber() == service.getRevision()) {
@@ -56,7 +56,7 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
         return Rollback.target(pending, service)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "service " + service.getName()
-                                + " has no stable revision to go back to: name one of those kept ("
+                                + " has no stable revision to roll back to: specify a retained revision ("
                                 + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"));
     }
 
@@ -73,8 +73,8 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
                 .allMatch(current::isUpToDate);
         if (!allUpToDate) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
-                    + " is on its way to revision " + service.getRevision()
-                    + " already: resume its rollout, or name another revision as to_revision (--to)");
+                    + " is already moving to revision " + service.getRevision()
+                    + ": resume its rollout, or specify another revision as to_revision (--to)");
         }
         return DecisionResult.unchanged(
                 response(service, service.getRevision()).setUnchanged(true).setIndex(pending.index()).build());

@@ -92,7 +92,7 @@ final class ServiceWatch {
         Optional<ServiceProgress> lastSent = Optional.empty();
         while (!cancelled) {
             if (stopped) {
-                fail(Status.UNAVAILABLE.withDescription("this manager is stopping; watch at another")
+                fail(Status.UNAVAILABLE.withDescription("this manager is stopping; try another")
                         .asRuntimeException());
                 return;
             }

@@ -58,7 +58,7 @@ public final class ServiceWatches implements AutoCloseable {
             count.decrementAndGet();
             out.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription(
-                            "this manager has " + maxWatches + " watches: end some, or watch at another manager")
+                            "this manager has " + maxWatches + " watches: close some, or use another manager")
                     .asRuntimeException());
             return;
         }

@@ -27,7 +27,7 @@ public final class UpdateDifferences {
         String before = currentDigest(state, service);
         return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
                 withMovedTag(mutations).map(revision -> "task.container.image: "
-                        + revision.getTask().getContainer().getImage() + " was pushed anew: "
+                        + revision.getTask().getContainer().getImage() + " was pushed again: "
                         + (before.isEmpty() ? "(no digest)" : before) + " -> " + revision.getImageDigest()))
                 .toList();
     }

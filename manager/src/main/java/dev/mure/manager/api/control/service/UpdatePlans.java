@@ -71,7 +71,7 @@ final class UpdatePlans {
             }
             case CHANGE_NOT_SET ->
                     throw new RejectedException(RejectedException.Kind.INVALID,
-                            "change: say what is to be planned: control or rollback");
+                            "change: specify what to plan: control or rollback");
         };
     }
 

@@ -64,7 +64,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         requireExpectedVersion(service);
         if (ImportPhases.isInProgress(service)) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
-                    + " is on its way from Docker Swarm: let 'mure import' finish, or type it again");
+                    + " is being imported from Docker Swarm: let 'mure import' finish, or run it again");
         }
         RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
@@ -99,7 +99,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         return new RejectedException(RejectedException.Kind.CONFLICT,
                 "update out of sequence: service " + service.getName()
                         + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
-                        + ": read it again and repeat the change");
+                        + ": read it again and retry the change");
     }
 
     private void requireExpectedVersion(Service service) throws RejectedException {
@@ -110,7 +110,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
             throw new RejectedException(RejectedException.Kind.CONFLICT,
                     "if-revision: service " + service.getName() + " is at revision "
                             + service.getRevision() + ", not " + Long.toUnsignedString(request.getIfRevision())
-                            + ": look at what changed and repeat the update");
+                            + ": check what changed and retry the update");
         }
     }
 

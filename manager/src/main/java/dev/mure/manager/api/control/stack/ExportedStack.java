@@ -35,7 +35,7 @@ record ExportedStack(ClusterState state, String name) {
                 StackMembers.findRecord(state, name).map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
         ExportStackResponse.Builder response = ExportStackResponse.newBuilder();
         if (StackStates.isInProgress(stored.getRollout())) {
-            response.addWarnings("stack " + name + " is being changed: this is what its services are just now");
+            response.addWarnings("stack " + name + " is being changed: this is the current state of its services");
         }
         StackSpec.Builder stack = response.getStackBuilder().setName(name);
         StackMembers.objects(state, name).forEach(object -> add(stack, object));
@@ -56,7 +56,7 @@ record ExportedStack(ClusterState state, String name) {
             FileReference.in(spec.getTask()).flatMap(file -> file.in(state).stream()).filter(NamedObject::getSuperseded)
                     .forEach(file -> response.addWarnings("service " + service.getName() + " has another version of "
                             + StackObjects.kindName(file.getKindCase()) + " " + file.getName()
-                            + " than the present one, which a deployment of this file gives it"));
+                            + " than the current one; deploying this file gives it the current one"));
         }
         return response.build();
     }

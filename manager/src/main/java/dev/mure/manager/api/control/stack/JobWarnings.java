@@ -30,7 +30,7 @@ final class JobWarnings {
         boolean rollingBack = StackStates.isRollback(rollout);
         if (!JobRuns.isRunning(state, job)) {
             return Optional.of("job " + job.getName() + " did not complete, and stays until the next deployment:"
-                    + " 'mure service logs " + job.getName() + "' shows its whole log")
+                    + " 'mure service logs " + job.getName() + "' shows its full log")
                     .filter(_ -> rollingBack && JobRuns.isAbandoned(state, job, step.getDeployed()));
         }
         if (JobWaits.isOverdue(step, nowMillis)) {

@@ -34,7 +34,7 @@ record RollBackStack(String name, IdSource ids, String author) implements Decisi
         StackRollout target = StackStates.rollbackTarget(stack)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "stack " + ObjectLookup.formatReference(name)
-                                + " has no earlier deployment to go back to: deploy the files that you want"));
+                                + " has no earlier deployment to roll back to: deploy the files that you want"));
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();

@@ -70,7 +70,7 @@ public final class StackController extends LeaderTask {
         try {
             boolean _ = decisions.commit(new ReconcileStack(stack.getId(), ids), COMMIT_TIMEOUT);
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.debug("Could not go on with stack {}, trying again: {}", stack.getName(), e.getMessage());
+            log.debug("Failed to advance stack {}; will retry: {}", stack.getName(), e.getMessage());
         }
     }
 }

@@ -22,7 +22,7 @@ final class StackMembers {
     static RejectedException notFound(String name) {
         return new RejectedException(RejectedException.Kind.NOT_FOUND,
                 "stack " + ObjectLookup.formatReference(name)
-                        + " not found: 'mure stack ls' shows those that there are");
+                        + " not found: 'mure stack ls' lists the existing ones");
     }
 
     /**
@@ -34,7 +34,7 @@ final class StackMembers {
         Optional<NamedObject> stored = state.objectNamed(KindCase.STACK, name);
         String spelling = stored.map(NamedObject::getName).orElse(name);
         RequestChecks.require(spelling.equals(name),
-                "stack " + ObjectLookup.formatReference(name) + ": there is one called " + spelling + ": spell it so");
+                "stack " + ObjectLookup.formatReference(name) + ": conflicts with existing stack " + spelling + ": use that spelling");
         return stored;
     }
 

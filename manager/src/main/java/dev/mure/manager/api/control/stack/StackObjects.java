@@ -54,7 +54,8 @@ record StackObjects(TransactionBuilder transaction, IdSource ids, StackRollout.B
         if (existing.isPresent()) {
             if (differs(existing.get().getNetwork(), network.getNetwork())) {
                 response.addWarnings("network " + existing.get().getName()
-                        + " has other settings than the file says, and keeps them: give it another name to get a new one");
+                        + " has different settings than the file specifies, and keeps them: give it another name to"
+                + " get a new one");
             }
             return Effect.UNCHANGED;
         }
@@ -88,7 +89,7 @@ record StackObjects(TransactionBuilder transaction, IdSource ids, StackRollout.B
                 .build()));
         if (foreignLabels.isPresent() && put.response().replaced().isPresent()) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, kindName(kind) + " " + file.getName()
-                    + " exists with other content and belongs to " + StackMembers.describeOwner(foreignLabels.get())
+                    + " exists with different content and belongs to " + StackMembers.describeOwner(foreignLabels.get())
                     + ": use another name, or 'external: true'");
         }
         put.response().replaced().ifPresent(rollout::addReplacedFileIds);

@@ -189,7 +189,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             return;
         }
         if (!hasFailedStep()) {
-            rollout.setMessage(rollout.getMessage() + "; on the way back: " + status.message());
+            rollout.setMessage(rollout.getMessage() + "; during rollback: " + status.message());
         }
         step.setProgress(Progress.FAILED);
     }

@@ -44,8 +44,8 @@ public final class ClusterBackups {
     /** Starts a backup on a new thread, and returns immediately. */
     void open(ServerCallStreamObserver<BackUpClusterResponse> out) {
         if (!permits.tryAcquire()) {
-            out.onError(Status.RESOURCE_EXHAUSTED.withDescription("this manager gives " + MAX_CONCURRENT
-                    + " backups at the moment: try again when one is done, or at another manager")
+            out.onError(Status.RESOURCE_EXHAUSTED.withDescription("this manager is already serving " + MAX_CONCURRENT
+                    + " backups: try again when one is done, or use another manager")
                     .asRuntimeException());
             return;
         }
@@ -129,10 +129,10 @@ public final class ClusterBackups {
             try {
                 while (!out.isReady()) {
                     if (out.isCancelled()) {
-                        throw new IOException("the client has gone");
+                        throw new IOException("the client disconnected");
                     }
                     if (!wakeUps.tryAcquire(STALL_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
-                        throw new IOException("the client took nothing for " + STALL_TIMEOUT.toSeconds() + " s");
+                        throw new IOException("the client read nothing for " + STALL_TIMEOUT.toSeconds() + " s");
                     }
                 }
             } catch (InterruptedException e) {

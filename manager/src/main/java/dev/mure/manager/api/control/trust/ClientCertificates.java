@@ -69,7 +69,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
             throws RejectedException {
         X509Certificate certificate =
                 granted.authority().signingCa().issue(key, granted.holder(), granted.validity(), random, now);
-        log.info("Client certificate {} ({}) was given to {}, good until {}, by {}", id(digest(key)),
+        log.info("Issued client certificate {} ({}) to {}, valid until {}, requested by {}", id(digest(key)),
                 granted.holder().role().unit(), granted.holder().name(), certificate.getNotAfter().toInstant(),
                 Caller.current().describe());
         return ByteString.copyFrom(Certificates.encoded(certificate));

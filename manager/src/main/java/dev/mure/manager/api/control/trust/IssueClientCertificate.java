@@ -70,7 +70,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         }
         if (retained.size() >= MAX_CERTIFICATES) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "there are " + MAX_CERTIFICATES
-                    + " client certificates already: wait until one expires, and give out fewer");
+                    + " client certificates already: wait until one expires, and issue fewer");
         }
         ClientCertificate.Builder entry = withExpiry(ClientCertificate.newBuilder(), validity, now, nowMillis)
                 .setKeyDigest(keyDigest)
@@ -103,10 +103,10 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         RequestChecks.require(!certificate.getRevoked() && certificate.getName().equals(request.getName())
                 && certificate.getRole() == request.getRole()
                 && certificate.hasRenewableFor() == request.getRenewable(),
-                "public key: there is a certificate for it already: make a new key");
+                "public key: already has a certificate: generate a new key");
         Duration remaining =
                 Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
-        RequestChecks.require(remaining.isPositive(), "public key: its certificate has expired: make a new key");
+        RequestChecks.require(remaining.isPositive(), "public key: its certificate has expired: generate a new key");
         return remaining;
     }
 
@@ -123,7 +123,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         if (!request.hasValid()) {
             return DEFAULT_VALIDITY;
         }
-        RequestChecks.require(Durations.isValid(request.getValid()), "valid: is no duration");
+        RequestChecks.require(Durations.isValid(request.getValid()), "valid: invalid duration");
         Duration validity = Duration.ofSeconds(request.getValid().getSeconds(), request.getValid().getNanos());
         RequestChecks.require(validity.compareTo(MIN_VALIDITY) >= 0 && validity.compareTo(MAX_VALIDITY) <= 0,
                 "valid: must be from " + MIN_VALIDITY.toHours() + "h to " + MAX_VALIDITY.toHours() + "h (400 days)");

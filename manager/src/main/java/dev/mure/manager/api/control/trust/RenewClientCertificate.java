@@ -39,11 +39,11 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
                 .filter(candidate -> candidate.getKeyDigest().equals(keyDigest) && canRenew(candidate))
                 .findFirst()
                 .orElseThrow(() -> rejection(RejectedException.Kind.NOT_FOUND,
-                        "is not known to this cluster, or is another's"));
+                        "is not known to this cluster, or belongs to another client"));
         Duration remaining =
                 Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
         require(!certificate.getRevoked(), "was revoked");
-        require(!certificate.getOutgoing(), "ends with the root that is being replaced");
+        require(!certificate.getOutgoing(), "expires with the root that is being rotated");
         require(certificate.hasRenewableFor(), "is not renewable");
         require(remaining.isPositive(), "has expired");
         OperatorIdentity holder =
@@ -77,6 +77,6 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
 
     private RejectedException rejection(RejectedException.Kind kind, String reason) {
         return new RejectedException(kind, "client certificate " + ClientCertificates.id(keyDigest) + " " + reason
-                + ": have another made with 'mure swarm client-certificate --renewable NAME'");
+                + ": create another with 'mure swarm client-certificate --renewable NAME'");
     }
 }

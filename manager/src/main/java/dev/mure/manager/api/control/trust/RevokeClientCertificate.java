@@ -50,10 +50,10 @@ record RevokeClientCertificate(String id) implements Decision<RevokeClientCertif
         if (matches.isEmpty()) {
             throw new RejectedException(RejectedException.Kind.NOT_FOUND,
                     "client certificate " + SpecValidation.quote(id)
-                            + " not found: 'mure swarm client-certificate --list' shows those that may be good");
+                            + " not found: 'mure swarm client-certificate --list' lists those that may still be valid");
         }
         RequestChecks.require(matches.size() == 1, "client certificate " + SpecValidation.quote(id)
-                + " is ambiguous: " + matches.size() + " ids begin so");
+                + " is ambiguous: " + matches.size() + " ids have that prefix");
         return matches.getFirst();
     }
 }

@@ -41,7 +41,7 @@ public final class UsageQuery {
     private static final Duration CACHE_TTL = Duration.ofSeconds(2);
     /** The first feature level at which agents respond to queries. */
     private static final int MIN_FEATURE_LEVEL = 4;
-    private static final String TOO_OLD = "its agent is of a build that does not measure";
+    private static final String TOO_OLD = "its agent's version does not report usage";
     private static final String NOT_CONNECTED = "its agent is not connected";
     private static final String TIMED_OUT = "its agent did not answer within " + TIMEOUT.toSeconds() + "s";
     private static final AgentQuestion QUERY =
@@ -130,7 +130,7 @@ public final class UsageQuery {
         } catch (TimeoutException e) {
             return unmeasured(TIMED_OUT);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("asking a node what its tasks use", e);
+            throw new IllegalStateException("querying a node for task usage", e);
         }
     }
 

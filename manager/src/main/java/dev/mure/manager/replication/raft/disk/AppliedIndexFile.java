@@ -78,7 +78,7 @@ public final class AppliedIndexFile implements AutoCloseable {
             recorded = applied;
         } catch (IOException e) {
             failed = true;
-            log.warn("How far the log was applied can't be noted any more: {}", e.toString());
+            log.warn("Failed to record the applied index: {}", e.toString());
         }
     }
 

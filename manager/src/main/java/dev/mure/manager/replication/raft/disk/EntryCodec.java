@@ -47,7 +47,7 @@ public record EntryCodec(LogCipher cipher) {
         }
         if (envelope.getFormat() != Applier.FORMAT) {
             throw new UnsupportedEntryException(description + " has format " + envelope.getFormat()
-                    + ", this build reads format " + Applier.FORMAT
+                    + ", this version reads format " + Applier.FORMAT
                     + ": install the version that the other managers run");
         }
     }

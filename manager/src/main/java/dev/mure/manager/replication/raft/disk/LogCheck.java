@@ -64,7 +64,7 @@ public final class LogCheck {
         }
         if (lastIndex < applied.getIndex()) {
             throw new LogDamagedException(current + " ends at index " + lastIndex
-                    + ", but this manager had applied all up to " + applied.getIndex());
+                    + ", but this manager had applied entries up to " + applied.getIndex());
         }
         VoteFile.requireTerm(current, Math.max(lastTerm, applied.getTerm()));
     }
@@ -79,7 +79,7 @@ public final class LogCheck {
             Segment previous = segments.get(i - 1);
             Segment segment = segments.get(i);
             if (previous.last().isEmpty() || segment.first() <= previous.last().getAsLong()) {
-                throw new LogDamagedException(segment.file() + " does not follow on " + previous.file());
+                throw new LogDamagedException(segment.file() + " is not contiguous with " + previous.file());
             }
             if (segment.first() > previous.last().getAsLong() + 1) {
                 if (segment.first() > snapshotIndex + 1) {
@@ -90,7 +90,7 @@ public final class LogCheck {
             }
         }
         for (Segment purged : segments.subList(0, firstRetained)) {
-            log.info("Deleting {}: the snapshot at {} holds what is in it", purged.file(), snapshotIndex);
+            log.info("Deleting {}: covered by the snapshot at {}", purged.file(), snapshotIndex);
             Files.delete(purged.file());
         }
         return segments.subList(firstRetained, segments.size());
@@ -117,7 +117,7 @@ public final class LogCheck {
             if (!damage.get().torn() || scan.lastIndex() < applied.getIndex()) {
                 throw damaged(segment, damage.get());
             }
-            log.warn("{}: {}. That write was cut short, and nobody was told that it was done: it is removed",
+            log.warn("Truncating an incomplete, unacknowledged write in {}: {}",
                     segment.file(), damage.get().description());
             truncate(segment.file(), scan.end());
         }

@@ -38,7 +38,7 @@ public final class LogOverlap {
             // A snapshot contains only committed entries. When the leader retries, Ratis responds that nothing is
             // missing.
             log.updateCommitIndex(snapshot.getIndex(), member.getInfo().getCurrentTerm(), false);
-            return Optional.of("the log has all of it, up to " + snapshot);
+            return Optional.of("the log already has all entries up to " + snapshot);
         }
         return log.getFlushIndex() < log.getNextIndex() - 1
                 ? Optional.of("the log before it is still being written")

@@ -103,7 +103,7 @@ final class SegmentScan {
         long end = position + width + length + Integer.BYTES;
         if (length > RatisProperties.MAX_ENTRY_BYTES
                 || width != CodedOutputStream.computeUInt32SizeNoTag((int) length)) {
-            return damaged("the record of index " + (lastIndex + 1) + " has a length that no record has",
+            return damaged("the record of index " + (lastIndex + 1) + " has an invalid length",
                     Math.min(nextSector(position + width - 1), bytes.length));
         }
         if (end > bytes.length) {
@@ -122,14 +122,14 @@ final class SegmentScan {
         try {
             LogEntryProto entry = LogEntryProto.parseFrom(ByteString.copyFrom(bytes, from, length));
             if (entry.getIndex() != lastIndex + 1) {
-                return Optional.of(new Damage("index " + entry.getIndex() + " follows on " + lastIndex, false));
+                return Optional.of(new Damage("index " + entry.getIndex() + " follows " + lastIndex, false));
             }
             lastIndex = entry.getIndex();
             lastTerm = entry.getTerm();
             position = end;
             return Optional.empty();
         } catch (InvalidProtocolBufferException e) {
-            return Optional.of(new Damage("the record of index " + (lastIndex + 1) + " is no entry", false));
+            return Optional.of(new Damage("the record of index " + (lastIndex + 1) + " is not a log entry", false));
         }
     }
 

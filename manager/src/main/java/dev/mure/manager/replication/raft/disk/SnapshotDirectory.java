@@ -102,7 +102,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         String digestFile =
                 Files.exists(md5File(snapshot)) ? Files.readString(md5File(snapshot), StandardCharsets.ISO_8859_1) : "";
         if (!digestFile.startsWith(digest + " ") && SnapshotFile.isIntact(snapshot)) {
-            log.warn("{} is missing or damaged and is made anew", md5File(snapshot));
+            log.warn("{} is missing or damaged; recreating it", md5File(snapshot));
             MD5FileUtil.saveMD5File(snapshot.toFile(), digest);
         }
         return digest;
@@ -270,7 +270,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
                     Files.createDirectories(directory);
                 } else {
                     Path newest = replaced.getLast();
-                    log.warn("A snapshot was being installed when this manager stopped; going back to {}", newest);
+                    log.warn("A snapshot was being installed when this manager stopped; reverting to {}", newest);
                     Files.move(newest, directory, StandardCopyOption.ATOMIC_MOVE);
                 }
                 DurableFiles.force(groupDir);

@@ -120,7 +120,7 @@ public final class SnapshotFile {
             SnapshotHeader header = SnapshotHeader.parseFrom(headerBytes);
             if (header.getRaftTerm() != position.getTerm() || header.getRaftIndex() != position.getIndex()) {
                 throw new SnapshotDamagedException(file + " holds the state at " + header.getRaftTerm() + "_"
-                        + header.getRaftIndex() + ", not what its name says");
+                        + header.getRaftIndex() + ", which does not match its name");
             }
             keys.add(SnapshotCipher.unwrapKeys(header, keys.ring()));
             return ClusterState.restore(header,
@@ -188,7 +188,7 @@ public final class SnapshotFile {
                 Envelope envelope = Envelope.parseFrom(in.readByteArray());
                 EntryCodec.requireSupportedFormat(envelope, "a record of the snapshot");
                 if (envelope.getKeyId() != header.getKeyId()) {
-                    throw new IntegrityException("a record of the snapshot has another key than its header says");
+                    throw new IntegrityException("a record of the snapshot has a different key than its header specifies");
                 }
                 return SnapshotRecord.parseFrom(cipher.isPresent()
                         ? cipher.get().open(envelope.getPayload())

@@ -37,11 +37,11 @@ public final class VoteFile {
         try {
             properties.load(new StringReader(Files.readString(file, StandardCharsets.UTF_8)));
             if (properties.getProperty("votedFor") == null) {
-                throw new LogDamagedException(file + " does not say whom this manager voted for");
+                throw new LogDamagedException(file + " does not contain this manager's vote");
             }
             return Long.parseLong(properties.getProperty("term", ""));
         } catch (IllegalArgumentException | java.nio.charset.CharacterCodingException e) {
-            throw new LogDamagedException(file + " does not say a term");
+            throw new LogDamagedException(file + " does not contain a term");
         }
     }
 }

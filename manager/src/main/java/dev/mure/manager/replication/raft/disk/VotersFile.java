@@ -72,10 +72,10 @@ public final class VotersFile {
         Optional<LogEntryProto> copy = read(path(settings), identity.peerId());
         Optional<LogEntryProto> ratisEntry = parse(readIfExists(file));
         if (copy.isPresent() && ratisEntry.filter(candidate -> isUpToDate(candidate, copy.get())).isEmpty()) {
-            log.warn("{} is damaged and is made anew from {}", file, path(settings));
+            log.warn("{} is damaged; recreating it from {}", file, path(settings));
             DurableFiles.write(file, copy.get().toByteArray());
         } else if (ratisEntry.isEmpty() && Files.exists(file)) {
-            throw new LogDamagedException(file + " does not say who the members are");
+            throw new LogDamagedException(file + " does not list the members");
         }
     }
 

@@ -63,7 +63,7 @@ public final class PeerOnlyFilter implements GrpcServices.Customizer {
                 ServerCallHandler<Q, A> next) {
             @Nullable String service = call.getMethodDescriptor().getServiceName();
             if (!RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {
-                return reject(call, Status.PERMISSION_DENIED.withDescription("only members talk here"));
+                return reject(call, Status.PERMISSION_DENIED.withDescription("only Raft members may connect"));
             }
             return peerCertificate(call).filter(isRemoved).isPresent()
                     ? reject(call, REMOVED)
@@ -83,7 +83,7 @@ public final class PeerOnlyFilter implements GrpcServices.Customizer {
                         ? Optional.empty()
                         : Optional.of((X509Certificate) session.getPeerCertificates()[0]);
             } catch (SSLPeerUnverifiedException e) {
-                throw new IllegalStateException("TLS between members is mutual", e);
+                throw new IllegalStateException("members must use mutual TLS", e);
             }
         }
     }

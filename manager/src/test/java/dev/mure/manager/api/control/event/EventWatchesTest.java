@@ -141,7 +141,7 @@ class EventWatchesTest {
     @Test
     void refusesWhatItCannotTell() {
         assertThatThrownBy(() -> past(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
-                .hasMessageStartingWith("INVALID_ARGUMENT: filters: \"colour\" is none: there are type, event,");
+                .hasMessageStartingWith("INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
         assertThatThrownBy(() -> past(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
                 .hasMessageStartingWith("INVALID_ARGUMENT: since: no time");
         manager.state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")

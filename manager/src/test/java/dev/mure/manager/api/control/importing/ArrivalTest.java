@@ -155,7 +155,7 @@ class ArrivalTest {
         UpdateServiceRequest update = UpdateServiceRequest.newBuilder().setService(ID).setSpec(db("db:2", 1))
                 .setSpecVersion(cluster.state().service(ID).orElseThrow().getSpecVersion()).build();
         assertThatThrownBy(() -> decide(new UpdateService(update, ResolvedImage.NONE)))
-                .hasMessageContaining("on its way from Docker Swarm");
+                .hasMessageContaining("being imported from Docker Swarm");
         assertThatThrownBy(() -> advance(Arrival.Phase.DONE)).hasMessageContaining("is held");
     }
 

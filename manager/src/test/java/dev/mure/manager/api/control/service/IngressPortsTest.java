@@ -123,10 +123,10 @@ class IngressPortsTest {
                                 .setSessionId("s")
                                 .setDescription(NodeDescription.newBuilder().setTrafficAddress("10.0.0.1:30000")))
                         .build());
-        refused("7373:80", "publish: port 7373 is Mure's own on every node: choose another one");
-        refused("7370:80h", "publish: port 7370 is Mure's own on every node: choose another one");
-        refused("8443:80", "publish: port 8443 is Mure's own on n1: choose another one");
-        refused("30000:80", "publish: port 30000 is Mure's own on n1: choose another one");
+        refused("7373:80", "publish: port 7373 is reserved by Mure on every node: choose another one");
+        refused("7370:80h", "publish: port 7370 is reserved by Mure on every node: choose another one");
+        refused("8443:80", "publish: port 8443 is reserved by Mure on n1: choose another one");
+        refused("30000:80", "publish: port 30000 is reserved by Mure on n1: choose another one");
         create("web", "0:80");
         assertThat(ports("web")).containsExactly(30_001);
     }

@@ -82,7 +82,7 @@ class StackJobsTest {
         assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY).all())
                 .singleElement().returns("shop_migrate.1", Explanation::getName)
                 .returns("not-restarted", Explanation::getCause)
-                .matches(found -> found.getDetailsList().contains("whole log: mure service logs shop_migrate"));
+                .matches(found -> found.getDetailsList().contains("full log: mure service logs shop_migrate"));
 
         DeployStackResponse again = shop.deploy();
         assertThat(again.getWarningsList()).isEmpty();

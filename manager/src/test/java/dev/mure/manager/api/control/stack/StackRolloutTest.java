@@ -109,7 +109,7 @@ class StackRolloutTest {
         shop.service("web", "web:latest").pushed("web", "sha256:1").deployed();
 
         assertThat(shop.pushed("web", "sha256:2").deploy().getChanges(0).getDifferencesList())
-                .containsExactly("task.container.image: web:latest was pushed anew: sha256:1 -> sha256:2");
+                .containsExactly("task.container.image: web:latest was pushed again: sha256:1 -> sha256:2");
 
         shop.end();
         shop.rollBack();
@@ -259,7 +259,7 @@ class StackRolloutTest {
                 .hasMessageStartingWith("service shop_web: exists and belongs to stack shop");
         blog.getConfigsBuilder(0).setData(ByteString.copyFromUtf8("two"));
         assertThatThrownBy(() -> shop.deploy(false, blog.build()))
-                .hasMessageStartingWith("config shop_site exists with other content and belongs to stack shop");
+                .hasMessageStartingWith("config shop_site exists with different content and belongs to stack shop");
     }
 
     @Test

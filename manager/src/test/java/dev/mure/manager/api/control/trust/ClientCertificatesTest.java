@@ -90,7 +90,7 @@ class ClientCertificatesTest {
         assertThat(issue(bob(), "key of bob", DAY_MILLIS / 4).validity()).isEqualTo(java.time.Duration.ofHours(18));
         assertThat(noted()).hasSize(1);
         assertThatThrownBy(() -> issue(bob().setRole(OperatorRole.OPERATOR_ROLE_ADMIN), "key of bob", 0))
-                .isInstanceOf(RejectedException.class).hasMessageContaining("there is a certificate for it already");
+                .isInstanceOf(RejectedException.class).hasMessageContaining("already has a certificate");
     }
 
     @Test
@@ -130,7 +130,7 @@ class ClientCertificatesTest {
                 Arguments.of(bob().setValid(tooShort), bounds), Arguments.of(bob().setValid(tooLong), bounds),
                 Arguments.of(bob().setValid(Durations.fromSeconds(-1)), bounds),
                 Arguments.of(bob().setValid(Duration.newBuilder().setSeconds(Long.MAX_VALUE)),
-                        "valid: is no duration"));
+                        "valid: invalid duration"));
     }
 
     @ParameterizedTest
@@ -146,7 +146,7 @@ class ClientCertificatesTest {
         issue(bob(), "ab", 0);
         issue(bob().setName("carol"), "ac", 0);
         assertThatThrownBy(() -> decide(new RevokeClientCertificate("61"), 0)).isInstanceOf(RejectedException.class)
-                .hasMessageEndingWith("is ambiguous: 2 ids begin so");
+                .hasMessageEndingWith("is ambiguous: 2 ids have that prefix");
         assertThatThrownBy(() -> decide(new RevokeClientCertificate("62"), 0)).isInstanceOf(RejectedException.class)
                 .hasMessageContaining("not found");
         assertThatThrownBy(() -> decide(new RevokeClientCertificate(""), 0)).isInstanceOf(RejectedException.class);
@@ -196,14 +196,14 @@ class ClientCertificatesTest {
 
         assertThatThrownBy(() -> renew("plain", "bob", 0)).hasMessageContaining("is not renewable");
         assertThatThrownBy(() -> renew("unknown", "bob", 0)).hasMessageContaining("is not known");
-        assertThatThrownBy(() -> renew("admin", "bob", 0)).hasMessageContaining("is another's");
-        assertThatThrownBy(() -> renew("good", "carol", 0)).hasMessageContaining("is another's");
+        assertThatThrownBy(() -> renew("admin", "bob", 0)).hasMessageContaining("belongs to another client");
+        assertThatThrownBy(() -> renew("good", "carol", 0)).hasMessageContaining("belongs to another client");
         assertThatThrownBy(() -> renew("good", "bob", DAY_MILLIS)).hasMessageContaining("has expired");
 
         Cluster.Builder rotating = state.current().cluster().orElseThrow().toBuilder();
         rotating.getClientCertificatesBuilder(0).setOutgoing(true);
         state.apply(Mutation.newBuilder().setPutCluster(rotating).build());
-        assertThatThrownBy(() -> renew("good", "bob", 0)).hasMessageContaining("root that is being replaced");
+        assertThatThrownBy(() -> renew("good", "bob", 0)).hasMessageContaining("root that is being rotated");
     }
 
     /** A certificate that the state does not name is let in: this manager may lag behind. */

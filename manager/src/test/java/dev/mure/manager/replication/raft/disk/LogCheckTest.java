@@ -75,7 +75,7 @@ class LogCheckTest {
         }
         Files.delete(current.resolve("log_inprogress_3"));
         assertThatThrownBy(() -> check(NO_SNAPSHOT, 4)).isInstanceOf(LogDamagedException.class)
-                .hasMessageContaining("ends at index 2, but this manager had applied all up to 4");
+                .hasMessageContaining("ends at index 2, but this manager had applied entries up to 4");
     }
 
     @Test

@@ -371,7 +371,7 @@ class RolloutWritesTest {
                 "node same is ambiguous (2 matches found): use the id");
         assertRefused(() -> node(request -> request.setNode("ab")), Status.Code.INVALID_ARGUMENT, "is ambiguous");
         assertRefused(() -> node(request -> request.setNode("nope")), Status.Code.NOT_FOUND, "node nope not found");
-        assertRefused(() -> node(request -> request.clearNode()), Status.Code.INVALID_ARGUMENT, "node: say which one");
+        assertRefused(() -> node(request -> request.clearNode()), Status.Code.INVALID_ARGUMENT, "node: specify an id, name or id prefix");
     }
 
     @Test

@@ -263,7 +263,7 @@ class ServiceWritesTest extends ControlApiFixture {
                 Status.Code.NOT_FOUND, "service nope not found");
         assertRefused(() -> control.removeService(RemoveServiceRequest.getDefaultInstance()),
                 Status.Code.INVALID_ARGUMENT,
-                "service: say which one");
+                "service: specify an id, name or id prefix");
     }
 
     @Test

@@ -70,23 +70,25 @@ final class CommandTree {
         spec.addOption(OptionSpec.builder("-H", "--host").type(List.class).auxiliaryTypes(String.class).arity("1")
                 .paramLabel("ADDRESS")
                 .description(
-                        "Manager to talk to: unix://PATH or tcp://HOST:PORT. Several, repeated or with commas between, are tried in"
-                                + " their order. Default: $MURE_HOST, else the current context, else the socket in the data"
-                                + " directory.")
+                        "Manager to connect to: unix://PATH or tcp://HOST:PORT. Multiple addresses, repeated or"
+                + " comma-separated, are tried in order. Default: $MURE_HOST, else the current context,"
+                + " else the socket in the data directory.")
                 .build());
         spec.addOption(OptionSpec.builder("-c", "--context").type(String.class).arity("1").paramLabel("NAME")
                 .description(
-                        "Context to use ('mure context ls'). Default: $MURE_CONTEXT, else what 'mure context use' chose.")
+                        "Context to use ('mure context ls'). Default: $MURE_CONTEXT, else the one set by 'mure"
+                + " context use'.")
                 .build());
         spec.addOption(OptionSpec.builder("-h", "--help").type(boolean.class).arity("0").description("Print this help.")
                 .build());
         spec.addOption(OptionSpec.builder("-v", "--version").type(boolean.class).arity("0")
                 .description("Print the version.").build());
         UsageMessageSpec usage = spec.usageMessage();
-        usage.description("Mure runs containers on a cluster of machines and rolls them from one version to the next.");
+        usage.description("Mure runs containers on a cluster of machines and keeps them current with rolling updates.");
         usage.customSynopsis("[--host ADDRESS | --context NAME] COMMAND");
         usage.footer("",
-                "See 'mure COMMAND --help' for more on a command. When something does not run, 'mure explain' says why.",
+                "See 'mure COMMAND --help' for more on a command. If something is not running, 'mure explain' shows"
+                + " why.",
                 "See 'mure help topics' for the manual, and 'mure help on-call' in an emergency.");
         root = CommandLineSettings.apply(new CommandLine(spec));
     }

@@ -25,9 +25,9 @@ record DaemonCommand(String name, String mainClass, String description) {
     static @Nullable DaemonCommand named(String name) {
         return switch (name) {
             case "manager" -> new DaemonCommand(name, "dev.mure.manager.ManagerMain",
-                    "Run a manager: keeps the cluster's state, schedules and updates.");
+                    "Run a manager: stores the cluster state, schedules tasks and runs updates.");
             case "agent" -> new DaemonCommand(name, "dev.mure.agent.AgentMain",
-                    "Run an agent: starts and stops the tasks of this machine.");
+                    "Run an agent: starts and stops tasks on this machine.");
             default -> null;
         };
     }

@@ -81,7 +81,7 @@ public final class Mure {
             if (!arguments.isEmpty() && DaemonCommand.named(arguments.getFirst()) != null
                     && !arguments.contains("--help")) {
                 throw new CliUsageException(
-                        "'" + arguments.getFirst() + "' is another program: start it with the launcher bin/mure");
+                        "'" + arguments.getFirst() + "' is a separate program: start it with the launcher bin/mure");
             }
             ParseResult root = tree.root().parseArgs(arguments.toArray(new String[0]));
             ParseResult leaf = root;
@@ -97,7 +97,7 @@ public final class Mure {
         } catch (BrokenPipeException e) {
             throw e;
         } catch (RuntimeException e) {
-            environment.err().append("mure: this is a mistake in Mure, please report it: ");
+            environment.err().append("mure: this is a bug in Mure, please report it: ");
             e.printStackTrace(environment.err());
             return ExitCode.BUG;
         }

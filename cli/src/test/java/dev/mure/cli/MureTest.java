@@ -28,10 +28,10 @@ class MureTest extends TestWithManager {
         "--host foo service ls|invalid address \"foo\" in --host: expected unix://PATH or tcp://HOST:PORT; see 'mure service ls --help'",
         "--host|missing value for --host; see 'mure --help'",
         "service ls -q=maybe|invalid value for option '--quiet': 'maybe' is not a boolean; see 'mure service ls --help'",
-        "--host unix:///other swarm init|'swarm init' is about this machine, and --host, MURE_HOST or a context names another"
-                + " manager: leave that out; see 'mure swarm init --help'",
+        "--host unix:///other swarm init|'swarm init' applies to this machine, but --host, MURE_HOST or a context"
+                + " selects another manager: remove that setting; see 'mure swarm init --help'",
         "completion tcsh|invalid value \"tcsh\" for the shell: expected bash, zsh, fish or man; see 'mure completion --help'",
-        "manager --init|'manager' is another program: start it with the launcher bin/mure; see 'mure --help'"
+        "manager --init|'manager' is a separate program: start it with the launcher bin/mure; see 'mure --help'"
     })
     void tellsWrongUsageInOneLine(String arguments, String message) {
         assertThat(mure(arguments.split(" ")))
@@ -130,8 +130,8 @@ class MureTest extends TestWithManager {
     @Test
     void completesInFishAndHasAManualPage() {
         assertThat(mure("completion", "fish").out()).contains(
-                "complete -c mure -n '__fish_seen_subcommand_from service; and __fish_seen_subcommand_from create' -l name -r"
-                        + " -d 'Name of the service; one is made up if it is not given.'\n");
+                "complete -c mure -n '__fish_seen_subcommand_from service; and __fish_seen_subcommand_from create'"
+                + " -l name -r -d 'Name of the service; generated if omitted.'\n");
         assertThat(mure("completion", "man").out()).startsWith(".TH MURE 1 ")
                 .contains(".SS mure service rollback ", "\\fB\\-\\-update\\-parallelism\\fR")
                 .doesNotContainPattern("(?m)^\\.[a-z]");

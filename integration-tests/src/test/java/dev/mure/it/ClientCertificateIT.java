@@ -114,7 +114,7 @@ class ClientCertificateIT {
         CliResult rotation = frank.run("swarm", "ca", "--rotate");
         // How far it is may never be shown: with one manager the rotation can be over before the first look.
         rotation.succeeded();
-        assertThat(rotation.err()).contains("the old root is gone, and the client certificate of this command with it");
+        assertThat(rotation.err()).contains("the root was rotated, so this command's client certificate is no longer valid");
         assertRefused(frank.run("service", "ls"), "the cluster's root was replaced since");
         assertThat(SHARED.get().cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.Status}}")
                 .succeeded()).contains("frank Revoked\n");

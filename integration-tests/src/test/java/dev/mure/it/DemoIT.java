@@ -56,7 +56,7 @@ class DemoIT {
         RunningCli demo = mure.start("demo", "--quick", "--keep");
         Path directory = awaitDirectory();
         String said = demo.await(LIMIT).succeeded();
-        List<String> advised = said.substring(said.indexOf("The lab goes on")).lines()
+        List<String> advised = said.substring(said.indexOf("The lab is still running")).lines()
                 .filter(line -> line.startsWith("    ")).toList();
 
         CliResult typed;

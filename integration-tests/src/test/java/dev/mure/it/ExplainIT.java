@@ -73,7 +73,7 @@ class ExplainIT {
     void aNodeThatIsEmptied() {
         cluster.control().create(Specs.service("web", IMAGE, 6));
         cluster.awaitComplete();
-        assertThat(mure.run("explain").succeeded()).isEqualTo("all is as wanted\n");
+        assertThat(mure.run("explain").succeeded()).isEqualTo("no problems found\n");
         String node = cluster.agents().getLast().name();
         assertThat(mure.run("node", "ps", "-f", "desired-state=running", "-q", node).succeeded().lines()).hasSize(2);
         try {

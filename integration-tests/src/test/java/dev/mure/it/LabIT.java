@@ -50,7 +50,7 @@ class LabIT {
             mure = mure.behind(AS_NOBODY);
         }
         JsonObject started = json("start --managers 3 --agents 2");
-        assertThat(lab("start").err()).contains("runs already");
+        assertThat(lab("start").err()).contains("is already running");
         assertThat(script("kill m1\nkill m9").err()).contains("line 2: no node m9");
 
         assertThat(script("! mure node ls").err()).contains("line 1: the command succeeded");
@@ -93,7 +93,7 @@ class LabIT {
         JsonObject started = json("start --agents 0");
 
         assertThat(script("disk-full leader\nstatus --wait").succeeded()).contains("ended");
-        assertThat(lab("restart").err()).contains("'mure lab heal' makes room");
+        assertThat(lab("restart").err()).contains("'mure lab heal' frees space");
         assertThat(script("heal\nrestart\nstatus --wait\nmure config ls").succeeded())
                 .contains("m1,m2,m3 are reachable").doesNotContain("ballast");
 

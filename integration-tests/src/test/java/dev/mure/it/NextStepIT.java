@@ -71,7 +71,7 @@ class NextStepIT {
 
     private void allIsWell() {
         CommandWaits.awaiting("nothing is wrong any more")
-                .untilAsserted(() -> assertThat(mure.run("explain").succeeded()).isEqualTo("all is as wanted\n"));
+                .untilAsserted(() -> assertThat(mure.run("explain").succeeded()).isEqualTo("no problems found\n"));
         typed("mure service rm $(mure service ls -q)");
     }
 

@@ -62,8 +62,8 @@ class QuorumLostIT {
                 List.of("service", "history", "--stale", service), List.of("node", "ls", "--stale"))
                 .map(command -> cli.run(command.toArray(String[]::new))).forEach(answer -> {
                     answer.succeeded();
-                    assertThat(answer.err()).contains("mure: stale: what this manager knows, at index ")
-                            .contains("it knows no leader since ");
+                    assertThat(answer.err()).contains("mure: stale: local state of this manager, at index ")
+                            .contains("no known leader since ");
                 });
         assertThat(cli.run("service", "ls", "--stale").out()).contains(service);
     }

@@ -41,11 +41,11 @@ class RootRotationIT {
         CliResult rotation;
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "written")) {
             RunningCli rotating = cluster.cli().start("swarm", "ca", "--rotate");
-            awaitWords(cluster, "a new root takes the place of the old one");
+            awaitWords(cluster, "root rotation in progress");
             leader.process().kill();
             cluster.awaitLeader();
             leader.process().start();
-            awaitWords(cluster, "4 of 5 nodes have certificates of it, waiting for a2 (down)");
+            awaitWords(cluster, "4 of 5 nodes have new certificates, waiting for a2 (down)");
             // Begins anew, with yet another root, and does not wait for the dead.
             cluster.cli().run("swarm", "ca", "--rotate", "--wait-for-down", "0s", "--quiet").succeeded();
             rotation = rotating.await(LocalCluster.SETTLE_LIMIT);

@@ -76,7 +76,7 @@ class StackFilesIT {
         RunningCli second = migration(mure, "true").start(DEPLOY);
         await("the second deployment says that it waits").atMost(LocalCluster.SETTLE_LIMIT)
                 .until(() -> second.written().contains("waits for its current run to finish"));
-        assertThat(first.await(LocalCluster.SETTLE_LIMIT).err()).contains("was changed again meanwhile");
+        assertThat(first.await(LocalCluster.SETTLE_LIMIT).err()).contains("was changed concurrently");
 
         mure.run("service", "rm", "mg_migrate").succeeded();
         CliResult waited = second.await(LocalCluster.SETTLE_LIMIT);

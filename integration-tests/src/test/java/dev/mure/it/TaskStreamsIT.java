@@ -81,8 +81,8 @@ class TaskStreamsIT {
         MureCli mure = SHARED.get().cli();
         CliResult created = mure.runForFirstLine("service", "create", "--name", "talk", "--update-monitor", "1h",
                 "talking:1");
-        assertThat(created.err()).startsWith("mure: nobody reads the output any more: the operation continues in"
-                + " background, use 'mure service ps ").endsWith("\nexit code 4\n");
+        assertThat(created.err()).startsWith("mure: the output pipe was closed: the operation continues in background, use 'mure"
+                + " service ps ").endsWith("\nexit code 4\n");
         awaitCommands(mure, "talk");
 
         CliResult followed = mure.runForFirstLine("service", "logs", "--follow", "--raw", "talk");
@@ -139,7 +139,7 @@ class TaskStreamsIT {
         awaitEnd("100002");
         CliResult lost = byManager.await(LIMIT);
         assertThat(lost.exitCode()).isEqualTo(4);
-        assertThat(lost.err()).startsWith("mure: the connection to the command was lost, which ended it");
+        assertThat(lost.err()).startsWith("mure: the connection to the command was lost, which terminated it");
         manager.process().start();
 
         RunningCli byAgent = command(mure, "100003");

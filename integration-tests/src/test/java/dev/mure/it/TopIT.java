@@ -88,7 +88,7 @@ class TopIT {
         cluster.control().create(Specs.service("count", "counting:1", 2));
         shows(top, "count +■■ +2/2");
         Files.writeString(keys, "/count\r");
-        shows(top, "■ count\\.2 +\\S+ +[0-9.]+ MiB +[0-9.]+  runs");
+        shows(top, "■ count\\.2 +\\S+ +[0-9.]+ MiB +[0-9.]+  running");
         Files.writeString(keys, "q");
 
         leavesTheTerminalAsItWas(top, 0);

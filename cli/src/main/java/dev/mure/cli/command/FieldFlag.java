@@ -65,7 +65,7 @@ public record FieldFlag(String shortName, String name, String label, String desc
                     : DockerText.of(flags.duration(name));
             case LONG, DOUBLE, BYTE_STRING ->
                     throw new IllegalArgumentException(
-                            "field: " + field + " (expected: one with a reading of its own)");
+                            "field: " + field + " (expected: a field with its own parser)");
         };
     }
 

@@ -20,7 +20,7 @@ public final class FilterFlag {
                 throw Flags.invalid("--filter", filter, "KEY=VALUE");
             }
             if (!List.of(keys).contains(filter.substring(0, equals))) {
-                throw new CliUsageException("unknown filter \"" + filter.substring(0, equals) + "\" (there are: "
+                throw new CliUsageException("unknown filter \"" + filter.substring(0, equals) + "\" (valid filters: "
                         + String.join(", ", keys) + ")");
             }
         }

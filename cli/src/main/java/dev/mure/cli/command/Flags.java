@@ -198,7 +198,7 @@ public final class Flags {
     public String onlyArgument(String label) {
         List<String> arguments = requireArguments(label);
         if (arguments.size() > 1) {
-            throw new CliUsageException("unexpected argument \"" + arguments.get(1) + "\": there is only one " + label);
+            throw new CliUsageException("unexpected argument \"" + arguments.get(1) + "\": expected only one " + label);
         }
         return arguments.getFirst();
     }

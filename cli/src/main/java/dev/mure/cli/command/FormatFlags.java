@@ -11,8 +11,8 @@ public final class FormatFlags {
     /** Adds {@code --filter}, {@code --format} and {@code --quiet}. */
     public static FlagSpecs declareForLists(FlagSpecs specs, String filters) {
         return declareForTables(
-                specs.list("-f", "--filter", "KEY=VALUE", "Show only what matches: " + filters + ". May be repeated."),
-                "Print only ids.");
+                specs.list("-f", "--filter", "KEY=VALUE", "Filter by: " + filters + ". May be repeated."),
+                "Print only IDs.");
     }
 
     /**

@@ -16,7 +16,7 @@ public final class InspectFlags {
      */
     public static FlagSpecs declare(FlagSpecs specs, String example) {
         return specs.value("-f", "--format", "FORMAT", "'json' or a template such as '" + example + "'.")
-                .flag("--pretty", "Print for people.");
+                .flag("--pretty", "Print in a human-readable format.");
     }
 
     /** Returns true if human-readable output is requested. */

@@ -12,7 +12,7 @@ public final class StaleReads {
     /** Adds {@code --stale}. */
     public static FlagSpecs declare(FlagSpecs specs) {
         return specs.flag("--stale",
-                "Show what the asked manager knows by itself, which may be old. Works without a leader.");
+                "Read the contacted manager's local state, which may be stale. Works without a leader.");
     }
 
     /** Returns the consistency level to request. */
@@ -29,14 +29,14 @@ public final class StaleReads {
         if (!invocation.flags().isSet("--stale")) {
             return;
         }
-        invocation.err().append("mure: stale: what this manager knows, at index ").append(Long.toUnsignedString(index));
+        invocation.err().append("mure: stale: local state of this manager, at index ").append(Long.toUnsignedString(index));
         if (staleness.hasNoLeaderSince()) {
             String ago = HumanDuration.ago(
                     DockerText.since(staleness.getNoLeaderSince(), invocation.environment().time().now()));
-            invocation.err().append("; it knows no leader since ").append(DockerText.of(staleness.getNoLeaderSince()))
+            invocation.err().append("; no known leader since ").append(DockerText.of(staleness.getNoLeaderSince()))
                     .append(" (").append(ago).append(')');
         } else {
-            invocation.err().append("; it knows a leader");
+            invocation.err().append("; a leader is known");
         }
         invocation.err().append('\n');
     }

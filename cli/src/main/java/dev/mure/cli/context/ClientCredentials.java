@@ -28,7 +28,7 @@ public record ClientCredentials(String ca, String certificate, String key) {
         }
         boolean singleFile = caPem.equals(certificatePem);
         if (singleFile && caCertificates.size() < 2) {
-            throw new IllegalArgumentException("there is no certificate of an authority after the client's in it");
+            throw new IllegalArgumentException("there is no CA certificate after the client certificate in it");
         }
         StringBuilder ca = new StringBuilder();
         for (byte[] der : singleFile ? caCertificates.subList(1, caCertificates.size()) : caCertificates) {

@@ -89,7 +89,7 @@ public final class ContextStore {
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE,
                     "context \"" + name + "\" is damaged (" + e.getMessage() + "): 'mure context rm " + name
-                            + "', then make it anew");
+                            + "', then create it again");
         }
     }
 
@@ -117,7 +117,7 @@ public final class ContextStore {
     public void create(ClusterContext context) {
         if (context.name().equals(DEFAULT) || !ClusterContext.isValidName(context.name())) {
             throw new CommandException(ExitCode.FAILURE, context.name().equals(DEFAULT)
-                    ? "context \"default\" is always there: choose another name"
+                    ? "context \"default\" is reserved: choose another name"
                     : "context name \"" + context.name() + "\" is invalid: it must have " + ClusterContext.NAME_RULE);
         }
         if (has(context.name())) {

@@ -36,7 +36,7 @@ public final class Pem {
             int contentStart = blockStart + header.length();
             int contentEnd = text.indexOf(footer, contentStart);
             if (contentEnd < 0) {
-                throw new IllegalArgumentException("a " + label + " in it is cut off");
+                throw new IllegalArgumentException("a " + label + " in it is truncated");
             }
             blocks.add(Base64.getMimeDecoder()
                     .decode(text.substring(contentStart, contentEnd).getBytes(StandardCharsets.ISO_8859_1)));

@@ -55,7 +55,7 @@ public final class PrivateFile {
     public static String reason(IOException e) {
         return switch (e) {
             case NoSuchFileException _ -> "no such file";
-            case FileAlreadyExistsException _ -> "it exists already";
+            case FileAlreadyExistsException _ -> "it already exists";
             case AccessDeniedException _ -> "permission denied";
             default -> String.valueOf(e.getMessage());
         };

@@ -37,7 +37,7 @@ public final class ExplanationText {
             lines.add("  | " + line);
         }
         if (explanation.hasNextTry()) {
-            lines.add("  tried again in " + GoDuration.format(Duration.ofSeconds(secondsUntilRetry(explanation))));
+            lines.add("  next retry in " + GoDuration.format(Duration.ofSeconds(secondsUntilRetry(explanation))));
         }
         lines.addAll(nextStep(explanation));
         return lines;

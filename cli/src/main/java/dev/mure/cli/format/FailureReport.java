@@ -37,7 +37,7 @@ public final class FailureReport {
     private static String error(RolloutFailure failure) {
         String error = failure.getError().replace('\n', ' ');
         return (error.isEmpty() ? "failed" : error) + (failure.getKind() == FailureKind.FAILURE_KIND_INFRASTRUCTURE
-                ? " (trouble of the node or the registry, not of the image)"
+                ? " (a problem with the node or the registry, not the image)"
                 : "");
     }
 }

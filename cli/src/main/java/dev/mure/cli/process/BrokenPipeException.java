@@ -7,6 +7,6 @@ package dev.mure.cli.process;
 public final class BrokenPipeException extends RuntimeException {
 
     public BrokenPipeException() {
-        super("nobody reads the output any more", null, false, false);
+        super("the output pipe was closed", null, false, false);
     }
 }

@@ -5,29 +5,31 @@ import java.util.List;
 /** An exit code of {@code mure}. The numbers are part of the public interface, because scripts depend on them. */
 public final class ExitCode {
     public static final ExitCode OK = new ExitCode(0,
-            "Done as asked. For 'service rollback' and 'rollout watch' also a rollback that was asked for.");
+            "Success. For 'service rollback' and 'rollout watch', this includes a requested rollback.");
     public static final ExitCode FAILURE = new ExitCode(1,
-            "Refused, or could not be done: no such object, a name that is taken, a value that is not valid there, another"
-                    + " update took its place, a plan with blockers. The line on standard error says which.");
+            "The request was rejected or failed: no such object, a name conflict, an invalid value, an update"
+                + " superseded by another, or a plan with blockers. Standard error has the reason.");
     public static final ExitCode UNREACHABLE = new ExitCode(3,
-            "No manager answers, or there is no leader. Nothing was changed.");
+            "No manager is reachable, or there is no leader. Nothing was changed.");
     public static final ExitCode OUTCOME_UNKNOWN = new ExitCode(4,
-            "The answer to a change was lost, so it may have been made or not. Or it goes on and was not seen to its end: the"
-                    + " connection was lost, or nobody read the output any more.");
+            "The outcome is unknown. Either the response was lost, so the change may or may not have been applied,"
+                + " or the operation continues but could not be followed to its end: the connection was"
+                + " lost or the output pipe was closed.");
     public static final ExitCode PAUSED = new ExitCode(10,
-            "The rollout is paused: after failures, at a stage, or because somebody asked for it.");
+            "The rollout is paused: after failures, at a stage, or on request.");
     public static final ExitCode ROLLED_BACK = new ExitCode(11,
-            "The update failed or was aborted, and was taken back: the older revision runs again.");
+            "The update failed or was aborted, and was rolled back: the older revision is running again.");
     public static final ExitCode ROLLBACK_FAILED = new ExitCode(12,
-            "A rollback stopped half way: the service runs some of both revisions.");
+            "A rollback stopped partway: the service is running tasks of both revisions.");
     public static final ExitCode TIMED_OUT = new ExitCode(13,
-            "The progress deadline passed, and the rollout is paused. For 'service create' and 'scale': no further task came up"
-                    + " for so long, or nothing will start the missing ones. For a drain with --wait: no task left.");
-    public static final ExitCode BUG = new ExitCode(70, "A mistake in Mure itself.");
+            "The progress deadline passed, and the rollout is paused. For 'service create' and 'scale': no further"
+                + " task started within that time, or the missing tasks will not be restarted. For a drain"
+                + " with --wait: no task left the node within that time.");
+    public static final ExitCode BUG = new ExitCode(70, "An internal error: a bug in Mure.");
     public static final ExitCode WRONG_USAGE = new ExitCode(125,
-            "The command line is wrong: an unknown command or flag, a value of the wrong form. Nothing was sent.");
+            "Usage error: an unknown command or flag, or a malformed value. Nothing was sent.");
     public static final ExitCode INTERRUPTED = new ExitCode(130,
-            "Interrupted with Ctrl-C. What was asked for goes on in the cluster.");
+            "Interrupted with Ctrl-C. The requested operation continues in the cluster.");
 
     private final int number;
     private final String description;
@@ -45,7 +47,7 @@ public final class ExitCode {
 
     /** Returns the exit code of a process that was run on the user's behalf. */
     public static ExitCode ofProcess(int number) {
-        return number == OK.number ? OK : new ExitCode(number, "What the program ended with.");
+        return number == OK.number ? OK : new ExitCode(number, "The exit code of the command that was run.");
     }
 
     /** Returns the description shown in the manual. */

@@ -96,7 +96,7 @@ public final class Convergence {
         RolloutState state = state(service);
         if (isSuperseded(service, state)) {
             return new ConvergenceResult.Stopped(ExitCode.FAILURE,
-                    "service update replaced: revision " + service.getRevision() + " was asked for in the meantime",
+                    "service update replaced: revision " + service.getRevision() + " was requested in the meantime",
                     List.of());
         }
         Rollout rollout = service.getRollout();
@@ -136,7 +136,7 @@ public final class Convergence {
         int permanentlyFailed = SlotLines.permanentlyFailedCount(latest);
         if (permanentlyFailed > 0
                 && SlotLines.convergedCount(latest) + permanentlyFailed == SlotLines.slotCount(latest)) {
-            return notStable(latest, "nothing starts the others again");
+            return notStable(latest, "the others will not be restarted");
         }
         if (SlotLines.isJob(latest) && latest.getService().getRunningTasks() > 0) {
             // The progress deadline does not apply while a job is running.
@@ -224,7 +224,7 @@ public final class Convergence {
     /** Returns a note on why no task runs or the service is not fully reachable; empty if there is nothing to add. */
     private String convergedNote(ServiceProgress progress) {
         if (isCompleted(progress)) {
-            return "complete: its tasks have done their work; 'mure service update --force " + serviceName()
+            return "complete: its tasks have finished; 'mure service update --force " + serviceName()
                     + "' runs them again";
         }
         ServiceView service = progress.getService();
@@ -304,7 +304,7 @@ public final class Convergence {
 
     /** Returns a hint with the commands that resume or abort a paused rollout. */
     public static String resumeHint(String service) {
-        return "go on with 'mure rollout resume " + service + "', go back with 'mure rollout abort " + service + "'";
+        return "continue with 'mure rollout resume " + service + "', roll back with 'mure rollout abort " + service + "'";
     }
 
     private static boolean isInProgress(RolloutState state) {

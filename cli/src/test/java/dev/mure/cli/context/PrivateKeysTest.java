@@ -46,9 +46,9 @@ class PrivateKeysTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "ENCRYPTED PRIVATE KEY | the private key is encrypted: write it in clear with 'openssl pkey -in FILE -out CLEAR'",
-        "RSA PRIVATE KEY | the private key is for RSA: it must be for ECDSA on P-256",
-        "EC PRIVATE KEY | the private key is on another curve: it must be for ECDSA on P-256"})
+        "ENCRYPTED PRIVATE KEY | the private key is encrypted: decrypt it with 'openssl pkey -in FILE -out CLEAR'",
+        "RSA PRIVATE KEY | the private key is an RSA key: it must be an ECDSA P-256 key",
+        "EC PRIVATE KEY | the private key uses a different curve: it must be an ECDSA P-256 key"})
     void saysWhatToDoWithAKeyThatCantBeUsed(String label, String line) {
         String pem = Pem.block(label, new byte[]{1, 2, 3});
         assertThatThrownBy(() -> PrivateKeys.parse(pem)).isInstanceOf(IllegalArgumentException.class)

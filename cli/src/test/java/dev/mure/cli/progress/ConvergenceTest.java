@@ -292,7 +292,7 @@ class ConvergenceTest {
         assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
         assertThat(picture(convergence, 0).slots()).containsExactly(new SlotLine("1/1", "complete", 9, ""));
         assertThat(picture(convergence, 0).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
-                "complete: its tasks have done their work; 'mure service update --force redis' runs them again"));
+                "complete: its tasks have finished; 'mure service update --force redis' runs them again"));
     }
 
     @Test
@@ -311,7 +311,7 @@ class ConvergenceTest {
         convergence.observe(job(failed, SampleViews.running(2, 1)), 0);
 
         assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Stopped(ExitCode.TIMED_OUT,
-                "service not stable: 1 out of 2 tasks run, nothing starts the others again",
+                "service not stable: 1 out of 2 tasks run, the others will not be restarted",
                 List.of("1/2: task: non-zero exit (1)", "see 'mure explain redis'")));
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** When a command that follows a rollout ends, and what it shows until then. */
 class RolloutConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final String HINT = "go on with 'mure rollout resume web', go back with 'mure rollout abort web'";
+    private static final String HINT = "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";
 
     private final Convergence update = new Convergence("redis", new ConvergenceGoal.Updated(0));
 
@@ -252,7 +252,7 @@ class RolloutConvergenceTest {
         assertThat(verdict(new ConvergenceGoal.Updated(2), 3,
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
                 .isEqualTo(new ConvergenceResult.Stopped(ExitCode.FAILURE,
-                        "service update replaced: revision 3 was asked for in the meantime", List.of()));
+                        "service update replaced: revision 3 was requested in the meantime", List.of()));
         assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 3,
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
                 .isEqualTo(new ConvergenceResult.Pending());

@@ -86,7 +86,7 @@ class ImportIT {
                 + directory.resolve("more.conf"))
                 .succeeded();
         assertThat(move("--plan", "shop").succeeded()).containsPattern("shop_db +2 +a1, a2 +7001 +data-")
-                .endsWith("Nothing is in the way.\n");
+                .endsWith("No blockers found.\n");
         assertThat(specs()).isEqualTo(specs);
 
         moveThroughFaults();
@@ -133,7 +133,7 @@ class ImportIT {
         awaitIn(last, () -> last.written().contains("starting in Mure"));
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
-        assertThat(last.await(LIMIT).succeeded()).endsWith("runs in Mure\n");
+        assertThat(last.await(LIMIT).succeeded()).endsWith("running in Mure\n");
     }
 
     @Test
@@ -151,7 +151,7 @@ class ImportIT {
         CliResult failed = move("cache");
 
         assertThat(failed.exitCode()).as("%s", failed).isEqualTo(11);
-        assertThat(failed.err()).contains("cache.1: ", "no-such-setting", "taken back");
+        assertThat(failed.err()).contains("cache.1: ", "no-such-setting", "rolled back");
         awaitAnswer(WORKER, 7002, "get before", "yes");
         assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
         assertThat(mure.run("import", "--from", SWARM.address(WORKER)).err()).contains("is a worker");

@@ -61,7 +61,7 @@ class ShopIT {
         try (RequestLoad visits = RequestLoad.toPort(8080, HOSTS.network(), NODES, 1)) {
             change();
             breakInTheMiddle();
-            withoutItsLeader(mure.start("stack", "rollback", "shop"), "going back").succeeded();
+            withoutItsLeader(mure.start("stack", "rollback", "shop"), "rolling back").succeeded();
             assertThat(page("a2", 8080)).as("what jobs did stays").isEqualTo("release 1, open, migrations:3");
             deployItsExport(directory.resolve("exported.yml"));
 
@@ -95,10 +95,10 @@ class ShopIT {
     }
 
     private void breakInTheMiddle() {
-        CliResult broken = withoutItsLeader(deploy(mure.with("RELEASE", "3").with("WEB", "broken")), "going back");
+        CliResult broken = withoutItsLeader(deploy(mure.with("RELEASE", "3").with("WEB", "broken")), "rolling back");
 
         assertThat(broken.exitCode()).as(broken.toString()).isEqualTo(11);
-        assertThat(broken.err()).contains("stack shop was taken back: shop_web.", "| no such release");
+        assertThat(broken.err()).contains("stack shop was rolled back: shop_web.", "| no such release");
         CliResult logs = mure.run("stack", "logs", "shop");
         assertThat(logs.succeeded()).contains("worker 3 at work");
         assertThat(logs.err()).contains("no such release");

@@ -30,14 +30,15 @@ public final class ExecCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] SERVICE|TASK COMMAND [ARG...]", "Run a command in a running task.", "",
-                "Of a service the task is taken that has run for longest. The exit code is that of the command. What it"
-                        + " started ends with it, also when this client, a manager or the node's agent is killed.",
-                "", "Needs the rights of an admin. Managers log who ran what.")
-                .flag("-i", "--interactive", "Pass on standard input.")
-                .flag("-t", "--tty", "Give it a terminal.")
-                .list("-e", "--env", "KEY=VALUE", "Set a variable; KEY alone takes its value from here.")
-                .value("-u", "--user", "USER[:GROUP]", "Run it as that user.")
-                .value("-w", "--workdir", "PATH", "Run it in that directory.")
+                "For a service, the longest-running task is used. Exits with the command's exit code. Processes"
+                + " that the command started are terminated with it, even if this client, a manager or the"
+                + " node's agent is killed.",
+                "", "Requires the admin role. Managers log the user and the command.")
+                .flag("-i", "--interactive", "Forward standard input.")
+                .flag("-t", "--tty", "Allocate a pseudo-TTY.")
+                .list("-e", "--env", "KEY=VALUE", "Set an environment variable; KEY alone uses the local value.")
+                .value("-u", "--user", "USER[:GROUP]", "User to run the command as.")
+                .value("-w", "--workdir", "PATH", "Working directory of the command.")
                 .stopAtFirstArgument()
                 .build();
     }
@@ -64,7 +65,7 @@ public final class ExecCommand implements Command {
         }
         Terminal terminal = flags.isSet("--tty") && flags.isSet("--interactive")
                 ? Terminal.enterRawMode().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
-                        "the input device is not a terminal: leave out --tty"))
+                        "the input device is not a terminal: omit --tty"))
                 : null;
         try (InterruptHooks.Registration _ =
                 invocation.environment().interrupts().register(() -> Terminal.restore(terminal))) {
@@ -104,7 +105,7 @@ public final class ExecCommand implements Command {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the command ended without an exit code");
         } catch (IOException e) {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN,
-                    "the connection to the command was lost, which ended it: " + e.getMessage());
+                    "the connection to the command was lost, which terminated it: " + e.getMessage());
         }
     }
 

@@ -30,10 +30,11 @@ public final class ForwardCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE|TASK [LOCAL:]PORT", "Reach a port of a running task from here.", "",
-                "Listens on 127.0.0.1 and passes each connection on to the task, published or not: a private database, say."
-                        + " Of a service each connection goes to the task that has run for longest. Ends with Ctrl-C.",
-                "", "Needs the rights of an admin. Managers log who connected.")
+        return FlagSpecs.command("[OPTIONS] SERVICE|TASK [LOCAL:]PORT", "Forward a local port to a running task.", "",
+                "Listens on 127.0.0.1 and forwards each connection to the task, even if the port is not published,"
+                + " as with a private database. For a service, each connection goes to the longest-running"
+                + " task. Press Ctrl-C to stop.",
+                "", "Requires the admin role. Managers log who connected.")
                 .build();
     }
 
@@ -85,7 +86,7 @@ public final class ForwardCommand implements Command {
             if (stream.next() != null) {
                 return stream;
             }
-            throw new IOException("it ended at once");
+            throw new IOException("it was closed immediately");
         } catch (IOException e) {
             stream.close();
             throw new CommandException(ExitCode.UNREACHABLE, "no connection to the task: " + e.getMessage());

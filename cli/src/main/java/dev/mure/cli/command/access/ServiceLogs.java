@@ -24,8 +24,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure service logs} and {@code mure stack logs}: prints the output of tasks on all nodes. */
 public final class ServiceLogs implements Command {
     private static final String HELP_DETAILS =
-            "Lines of all nodes come in the order of time. A node that can't be reached is named, and the others go on."
-                    + " Lines that tasks wrote to their standard error go to that of this command.";
+            "Lines from all nodes are merged in time order. Unreachable nodes are reported and skipped. The tasks'"
+                + " standard error goes to this command's standard error.";
 
     private final boolean forStack;
 
@@ -45,24 +45,24 @@ public final class ServiceLogs implements Command {
 
     private FlagSpecs baseSpec() {
         return forStack
-                ? FlagSpecs.command("[OPTIONS] STACK", "Print what the services of a stack wrote.", "", HELP_DETAILS)
-                : FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Print what the tasks of a service, or one task, wrote.",
+                ? FlagSpecs.command("[OPTIONS] STACK", "Fetch the logs of a stack's services.", "", HELP_DETAILS)
+                : FlagSpecs.command("[OPTIONS] SERVICE|TASK", "Fetch the logs of a service or task.",
                         "",
                         HELP_DETAILS);
     }
 
     @Override
     public CommandSpec spec() {
-        return baseSpec().flag("-f", "--follow", "Go on with what they write.")
-                .value("-n", "--tail", "NUMBER", "Only so many of the last lines of each task. Default: all.")
-                .value("--since", "TIME", "Nothing older: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
-                        + " minutes ago.")
-                .flag("-t", "--timestamps", "Print when each line was written.")
-                .flag("--details", "Print what the engine noted with each line.")
-                .flag("--raw", "Print the lines alone.")
-                .flag("--no-task-ids", "Leave out the tasks' ids.")
-                .flag("--no-resolve", "Print ids in place of names.")
-                .flag("--no-trunc", "Print whole ids.")
+        return baseSpec().flag("-f", "--follow", "Follow log output.")
+                .value("-n", "--tail", "NUMBER", "Number of lines to show from the end of each task's log. Default: all.")
+                .value("--since", "TIME", "Show logs since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
+                + " minutes ago.")
+                .flag("-t", "--timestamps", "Show timestamps.")
+                .flag("--details", "Show extra details that the engine recorded with each line.")
+                .flag("--raw", "Print the lines without a prefix.")
+                .flag("--no-task-ids", "Do not include task IDs.")
+                .flag("--no-resolve", "Do not map IDs to names.")
+                .flag("--no-trunc", "Do not truncate IDs.")
                 .build();
     }
 

@@ -24,9 +24,10 @@ public final class CompletionCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("bash|zsh|fish|man", "Print a script that completes commands and flags.", "",
-                "Put 'source <(mure completion bash)' into ~/.bashrc, the same with zsh into ~/.zshrc, or 'mure completion fish |"
-                        + " source' into ~/.config/fish/config.fish. With man it is the manual page. Packages have all of them.")
+        return FlagSpecs.command("bash|zsh|fish|man", "Print a shell completion script.", "",
+                "Put 'source <(mure completion bash)' into ~/.bashrc, the same with zsh into ~/.zshrc, or 'mure"
+                + " completion fish | source' into ~/.config/fish/config.fish. With man, prints the man"
+                + " page. The packages include all of these.")
                 .build();
     }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class ContextCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Name clusters, and choose the one that commands go to.";
+        return "Manage contexts: named connections to clusters.";
     }
 
     @Override

@@ -23,14 +23,14 @@ final class ContextCreate implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NAME", "Create a context.", "",
-                "The files are copied: they may be deleted afterwards. A file that 'mure swarm client-certificate' wrote has all"
-                        + " three in it, so --cert is enough.")
+                "The files are copied, so you can delete them afterwards. A file written by 'mure swarm"
+                + " client-certificate' contains certificate, key and CA, so --cert is enough.")
                 .list("--host", "ADDRESS",
                         "Manager: tcp://HOST:PORT (its --http-port) or unix://PATH. May be repeated.")
                 .value("--cert", "FILE", "Client certificate (PEM).")
-                .value("--key", "FILE", "Its private key (default: in the file of --cert).")
-                .value("--ca", "FILE", "The cluster's CA (default: in the file of --cert, after the certificate).")
-                .value("--description", "TEXT", "What it is for.").build();
+                .value("--key", "FILE", "Client private key (default: in the --cert file).")
+                .value("--ca", "FILE", "The cluster's CA (default: in the --cert file, after the certificate).")
+                .value("--description", "TEXT", "Description of the context.").build();
     }
 
     @Override
@@ -39,7 +39,7 @@ final class ContextCreate implements Command {
         String name = flags.onlyArgument("NAME");
         List<String> hosts = flags.values("--host");
         if (hosts.isEmpty()) {
-            throw new CliUsageException("missing --host: where does a manager answer?");
+            throw new CliUsageException("missing --host: specify the address of a manager");
         }
         String description = flags.value("--description");
         ClusterContext context =
@@ -56,7 +56,7 @@ final class ContextCreate implements Command {
         String certificate = flags.value("--cert");
         if (certificate == null) {
             if (flags.has("--key") || flags.has("--ca")) {
-                throw new CliUsageException("--key and --ca go with --cert: name the file of the client certificate");
+                throw new CliUsageException("--key and --ca require --cert: specify the client certificate file");
             }
             return null;
         }

@@ -19,7 +19,7 @@ final class ContextExport implements Command {
     public CommandSpec spec() {
         return FlagSpecs
                 .command("NAME [FILE|-]", "Export a context to a file NAME.murecontext, FILE or standard output.", "",
-                        "The file has the private key in it: keep it like a password.")
+                        "The file contains the private key: protect it like a password.")
                 .build();
     }
 

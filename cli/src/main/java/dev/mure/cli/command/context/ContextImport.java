@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ContextImport implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("NAME FILE|-", "Import a context from a file that 'mure context export' wrote.")
+        return FlagSpecs.command("NAME FILE|-", "Import a context from a file written by 'mure context export'.")
                 .build();
     }
 

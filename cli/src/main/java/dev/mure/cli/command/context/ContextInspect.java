@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ContextInspect implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] [NAME...]", "Show contexts in detail; the current one without a name.")
+        return FlagSpecs.command("[OPTIONS] [NAME...]", "Show details of one or more contexts, by default the current one.")
                 .value("-f", "--format", "FORMAT", "'json' or a template such as '{{.Name}}'.").build();
     }
 

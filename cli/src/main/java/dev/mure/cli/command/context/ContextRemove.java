@@ -15,7 +15,7 @@ final class ContextRemove implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NAME...", "Remove contexts, with their keys.").aliases("remove")
-                .flag("-f", "--force", "Remove the current one too.").build();
+                .flag("-f", "--force", "Remove a context even if it is in use.").build();
     }
 
     @Override

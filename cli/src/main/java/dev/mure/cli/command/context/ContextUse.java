@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ContextUse implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("NAME", "Choose the context for the commands to come; 'default' for this machine.")
+        return FlagSpecs.command("NAME", "Set the current context; 'default' for this machine.")
                 .build();
     }
 

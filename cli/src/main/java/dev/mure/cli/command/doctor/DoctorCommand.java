@@ -25,10 +25,10 @@ public final class DoctorCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[MANAGER...]", "Look at this machine and say what it lacks to be a node.", "",
-                "Looks at the system, the container engine, what networks need, disk, clock and ports. On a node it also tries to reach all"
-                        + " other nodes; elsewhere the managers that you name, such as 10.0.0.1. Ends with 1 if something is"
-                        + " wrong.")
+        return FlagSpecs.command("[MANAGER...]", "Check that this machine meets the requirements for a node.", "",
+                "Checks the system, container engine, network prerequisites, disk, clock and ports. On a node, also"
+                + " checks that all other nodes are reachable; elsewhere, the managers that you specify,"
+                + " such as 10.0.0.1. Exits with 1 if a check fails.")
                 .build();
     }
 
@@ -40,8 +40,8 @@ public final class DoctorCommand implements Command {
                 host.checkEngine(Path.of("/var/run/docker.sock")), NetworkChecks.check(root), host.checkLimits(),
                 host.checkDisk(Path.of("/var/lib/mure")), host.checkClock()));
         List<NodeView> nodes = nodes(invocation);
-        findings.add(HostSystem.checkPort(GRPC_PORT, "a manager's clients and agents", !nodes.isEmpty()));
-        findings.add(HostSystem.checkPort(RAFT_PORT, "managers among themselves", !nodes.isEmpty()));
+        findings.add(HostSystem.checkPort(GRPC_PORT, "client and agent connections to a manager", !nodes.isEmpty()));
+        findings.add(HostSystem.checkPort(RAFT_PORT, "traffic between managers", !nodes.isEmpty()));
         findings.add(HostSystem.checkPort(AGENT_PORT, "connections to published ports", !nodes.isEmpty()));
         for (String manager : invocation.flags().arguments()) {
             findings.add(HostSystem.checkReachable("manager", parseAddress(manager)));

@@ -39,7 +39,7 @@ record HostSystem(Path root) {
                 ? Diagnosis.ok("system", "Linux " + System.getProperty("os.version") + " on "
                         + System.getProperty("os.arch"))
                 : new Diagnosis("system", name + " can be a client, not a node",
-                        "install Mure on a machine with Linux");
+                        "install Mure on a Linux machine");
     }
 
     /** Checks the container engine by requesting its version, as any client does. */
@@ -63,12 +63,12 @@ record HostSystem(Path root) {
             Matcher version = VERSION.matcher(response.toString(StandardCharsets.UTF_8));
             return version.find()
                     ? checkEngineVersion(version.group(1), socket)
-                    : new Diagnosis("engine", "what answers at " + socket + " is no container engine",
-                            "'systemctl status docker' says whether the engine runs; end what else listens there");
+                    : new Diagnosis("engine", "the process listening at " + socket + " is not a container engine",
+                            "'systemctl status docker' shows whether the engine is running; stop the other process");
         } catch (IOException e) {
             return Files.isWritable(file)
-                    ? new Diagnosis("engine", "nobody answers at " + socket, "systemctl start docker")
-                    : new Diagnosis("engine", "this user may not open " + socket,
+                    ? new Diagnosis("engine", "no response at " + socket, "systemctl start docker")
+                    : new Diagnosis("engine", "this user has no permission to open " + socket,
                             "run this as root, as the agent does");
         }
     }
@@ -77,7 +77,7 @@ record HostSystem(Path root) {
     static Diagnosis checkEngineVersion(String version, Path socket) {
         Matcher major = MAJOR.matcher(version);
         boolean untested = major.lookingAt() && Integer.parseInt(major.group(1)) > NEWEST_TESTED_ENGINE;
-        return Diagnosis.ok("engine", "version " + version + " answers at " + socket + (untested
+        return Diagnosis.ok("engine", "version " + version + " responds at " + socket + (untested
                 ? "; it is newer than any that this release was tested with (up to " + NEWEST_TESTED_ENGINE + ")"
                 : ""));
     }
@@ -94,7 +94,7 @@ record HostSystem(Path root) {
         return missing.isEmpty()
                 ? Diagnosis.ok("limits", "the kernel can limit CPUs and memory")
                 : new Diagnosis("limits", "the kernel can't limit " + String.join(" and ", missing),
-                        "start it with cgroup_enable=memory; until then limits of services don't hold here");
+                        "boot with cgroup_enable=memory; until then service limits are not enforced here");
     }
 
     private static List<String> readControllers(Path cgroupRoot) {
@@ -114,7 +114,7 @@ record HostSystem(Path root) {
         String message = ByteSize.format(free) + " are free for " + directory;
         return free >= MIN_FREE_DISK_BYTES
                 ? Diagnosis.ok("disk", message)
-                : new Diagnosis("disk", message, "make room: a manager ends when its disk is full");
+                : new Diagnosis("disk", message, "free up space: a manager exits when its disk is full");
     }
 
     /** Checks that the clock is synchronized, because certificates are valid only for a period of time. */
@@ -125,11 +125,11 @@ record HostSystem(Path root) {
                     .start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
             return output.equals("no")
-                    ? new Diagnosis("clock", "nobody sets it", new PackageManager(root).installCommand("chrony"))
+                    ? new Diagnosis("clock", "is not synchronized", new PackageManager(root).installCommand("chrony"))
                     : Diagnosis.ok("clock",
-                            output.equals("yes") ? "is set by the network's time" : "not known who sets it");
+                            output.equals("yes") ? "is synchronized with NTP" : "synchronization status unknown");
         } catch (IOException e) {
-            return Diagnosis.ok("clock", "not known who sets it");
+            return Diagnosis.ok("clock", "synchronization status unknown");
         }
     }
 
@@ -146,17 +146,17 @@ record HostSystem(Path root) {
             return isNode
                     ? Diagnosis.ok("port " + port, "is in use: this machine is a node")
                     : new Diagnosis("port " + port, "is needed for " + purpose + " and in use by another program",
-                            "'ss -ltnp sport = :" + port + "' says by which; end it");
+                            "'ss -ltnp sport = :" + port + "' shows which; stop that program");
         }
     }
 
     static Diagnosis checkReachable(String subject, NodeAddress address) {
-        String reason = "its name is not known";
+        String reason = "unknown host";
         try {
             for (InetSocketAddress resolved : address.resolve()) {
                 try (Socket socket = new Socket()) {
                     socket.connect(resolved, CONNECT_TIMEOUT_MILLIS);
-                    return Diagnosis.ok(subject, "answers at " + address);
+                    return Diagnosis.ok(subject, "responds at " + address);
                 } catch (IOException e) {
                     reason = String.valueOf(e.getMessage());
                 }
@@ -165,7 +165,7 @@ record HostSystem(Path root) {
             // Already the initial value of the reason.
         }
         return new Diagnosis(subject, "can't be reached at " + address + " (" + reason + ")",
-                "start it, or let TCP port " + address.port() + " through the firewalls in between");
+                "start it, or allow TCP port " + address.port() + " through the firewalls in between");
     }
 
     private Path inRoot(Path path) {

@@ -30,11 +30,11 @@ final class NetworkChecks {
         packages.keySet().removeIf(program -> tools.find(program).isPresent());
         if (!packages.isEmpty()) {
             return new Diagnosis("networks",
-                    "services can't have them without " + String.join(", ", packages.keySet()),
+                    "service networks require " + String.join(", ", packages.keySet()),
                     new PackageManager(root).installCommand(packages.values()));
         }
         return kernelHasWireGuard || Files.exists(root.resolve("dev/net/tun"))
-                ? Diagnosis.ok("networks", "what services need for them is installed")
+                ? Diagnosis.ok("networks", "the tools for service networks are installed")
                 : new Diagnosis("networks", "the kernel has neither WireGuard nor /dev/net/tun", "modprobe tun");
     }
 }

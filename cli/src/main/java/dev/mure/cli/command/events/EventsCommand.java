@@ -31,13 +31,13 @@ public final class EventsCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]",
-                "Print what happens to services, nodes, secrets, configs and networks, and who did it.", "",
-                "Goes on until it is ended, or until --until. The managers keep the events of a day, at most 10,000.")
-                .value("--since", "TIME", "Begin with those of that time: 2026-01-02T13:23:37Z, seconds since 1970, or"
-                        + " 42m for 42 minutes ago. Default: now.")
-                .value("--until", "TIME", "End there. 0s prints what there is and ends.")
+                "Show events of services, nodes, secrets, configs and networks, and who caused them.", "",
+                "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000.")
+                .value("--since", "TIME", "Show events since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
+                + " minutes ago. Default: now.")
+                .value("--until", "TIME", "Stream events until this time. 0s prints past events and exits.")
                 .list("-f", "--filter", "KEY=VALUE",
-                        "Print only what matches: " + String.join(", ", EventDocument.FILTERS)
+                        "Filter by: " + String.join(", ", EventDocument.FILTERS)
                                 + ". May be repeated.")
                 .value("--format", "FORMAT", "'json' or a template such as '{{.Type}} {{.Action}} {{.Actor.ID}}'.")
                 .build();

@@ -23,8 +23,9 @@ public final class ExplainCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] [SERVICE|STACK|TASK|NODE...]",
-                "Say why something does not run, and what to do next.", "",
-                "Without an argument: everything in the cluster that is not as wanted. A task is named by its id or as web.2.")
+                "Explain why something is not running, and what to do next.", "",
+                "Without arguments, lists all problems in the cluster. Specify a task by its ID or a name such as"
+                + " web.2.")
                 .value("--format", "FORMAT", "'json' or a template such as '{{.Name}} {{.Cause}}'.")
                 .footer("", "'mure help troubleshooting' lists all causes.")
                 .build();
@@ -46,7 +47,7 @@ public final class ExplainCommand implements Command {
         if (explanations.isEmpty()) {
             invocation.out()
                     .append(flags.arguments().isEmpty() ? "" : String.join(", ", flags.arguments()) + ": ")
-                    .append("all is as wanted\n");
+                    .append("no problems found\n");
             return ExitCode.OK;
         }
         boolean detailed = explanations.size() <= MAX_DETAILED;
@@ -60,7 +61,7 @@ public final class ExplainCommand implements Command {
             invocation.out().append("and " + omitted + " more\n");
         }
         if (!detailed) {
-            invocation.out().append("See 'mure explain NAME' for all that is known of one.\n");
+            invocation.out().append("See 'mure explain NAME' for details.\n");
         }
         return ExitCode.OK;
     }

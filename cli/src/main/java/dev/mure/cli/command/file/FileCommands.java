@@ -10,8 +10,8 @@ public record FileCommands(FileNoun noun) implements CommandGroup {
     @Override
     public String description() {
         return noun == FileNoun.SECRET
-                ? "Keep passwords and keys for services, and replace them."
-                : "Keep configuration files for services, and replace them.";
+                ? "Manage secrets: passwords and keys for services."
+                : "Manage configs: configuration files for services.";
     }
 
     @Override

@@ -18,9 +18,9 @@ record FileCreate(FileNoun noun) implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NAME FILE|-",
                 "Create a " + noun.displayName() + " from a file or standard input.")
-                .list("-l", "--label", "KEY=VALUE", "A label of the " + noun.displayName() + ". May be repeated.")
+                .list("-l", "--label", "KEY=VALUE", "Set a label on the " + noun.displayName() + ". May be repeated.")
                 .value("--template-driver", "DRIVER",
-                        "Have the content filled in for each task, as a template: golang.")
+                        "Render the content as a template for each task: golang.")
                 .build();
     }
 

@@ -28,7 +28,7 @@ record FileInput(String name, String file) {
         }
         if (arguments.size() > 2) {
             throw new CliUsageException(
-                    "unexpected argument \"" + arguments.get(2) + "\": there are only NAME and FILE");
+                    "unexpected argument \"" + arguments.get(2) + "\": expected only NAME and FILE");
         }
         return new FileInput(arguments.getFirst(), arguments.get(1));
     }

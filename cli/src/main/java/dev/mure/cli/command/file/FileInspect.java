@@ -25,8 +25,8 @@ record FileInspect(FileNoun noun) implements Command {
     public CommandSpec spec() {
         return StaleReads.declare(InspectFlags.declare(
                 FlagSpecs.command("[OPTIONS] " + noun.argumentLabel() + " [" + noun.argumentLabel() + "...]",
-                        "Show all about one or more " + noun.displayName() + "s"
-                                + (noun == FileNoun.SECRET ? " but what is in them." : ".")),
+                        "Show details of one or more " + noun.displayName() + "s"
+                                + (noun == FileNoun.SECRET ? ", without their content." : ".")),
                 "{{.Spec.Name}}")).build();
     }
 

@@ -15,7 +15,7 @@ record FileRemove(FileNoun noun) implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command(noun.argumentLabel() + " [" + noun.argumentLabel() + "...]",
                 "Remove one or more " + noun.displayName() + "s that no service uses.", "",
-                "Services can't be taken back to revisions that used it.").aliases("remove").build();
+                "Services can't be rolled back to revisions that used it.").aliases("remove").build();
     }
 
     @Override

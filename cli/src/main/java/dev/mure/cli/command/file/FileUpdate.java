@@ -19,10 +19,10 @@ record FileUpdate(FileNoun noun) implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] " + noun.argumentLabel() + " [FILE|-]",
-                "Give a " + noun.displayName() + " new content, and update the services that use it.", "",
-                "Each of them gets a new revision, which is rolled out by its update policy; 'service rollback' brings the old"
-                        + " content back. Ends as 'service update' does: with 10 when an update is paused, and so on. Without"
-                        + " a file only the labels change, which no service notices.")
+                "Replace a " + noun.displayName() + "'s content, and update the services that use it.", "",
+                "Each service gets a new revision, rolled out according to its update policy; 'service rollback'"
+                + " restores the old content. Exit codes are those of 'service update', such as 10 if an"
+                + " update is paused. Without a file, only the labels change and no service is affected.")
                 .list("--label-add", "KEY=VALUE", "Add or change a label. May be repeated.")
                 .list("--label-rm", "KEY", "Remove a label. May be repeated.")
                 .flag("-d", "--detach", "Do not wait until the services are updated.")
@@ -49,7 +49,7 @@ record FileUpdate(FileNoun noun) implements Command {
         invocation.out().append(response.getId()).append('\n');
         if (response.getUnchanged()) {
             invocation.err().append("mure: ").append(noun.displayName()).append(' ').append(name)
-                    .append(changesLabels ? " is like this already\n" : " has this content already\n");
+                    .append(changesLabels ? " is already up to date\n" : " already has this content\n");
         }
         ExitCode exitCode = ExitCode.OK;
         for (UpdatedService service : response.getServicesList()) {

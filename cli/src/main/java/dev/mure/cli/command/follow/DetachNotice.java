@@ -30,8 +30,7 @@ public final class DetachNotice {
                 return follower.get();
             }
         } catch (BrokenPipeException e) {
-            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "nobody reads the output any more: the operation"
-                    + " continues in background, use '" + progressCommand + "' to check progress");
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the output pipe was closed: the operation continues in background, use '" + progressCommand + "' to check progress");
         }
     }
 }

@@ -24,17 +24,18 @@ public final class ImportCommand implements Command {
         return FlagSpecs
                 .command("--from ADDRESS [OPTIONS] [SERVICE|STACK...]",
                         "Move the services of a running Docker Swarm to Mure, or back.")
-                .value("--from", "ADDRESS", "Engine of a manager of the swarm: unix:///var/run/docker.sock.")
-                .flag("--plan", "Say what would move and what is in the way, and change nothing.")
-                .flag("--back", "Take services back to the swarm, with the data written since.")
-                .flag("--force", "Accept what the plan says would be lost or different.")
+                .value("--from", "ADDRESS", "Engine socket of a swarm manager: unix:///var/run/docker.sock.")
+                .flag("--plan", "Dry run: show what would move and what blocks it.")
+                .flag("--back", "Move services back to the swarm, including data written since the import.")
+                .flag("--force", "Accept the losses and differences that the plan reports.")
                 .flag("--with-registry-auth",
-                        "Give the nodes your logins for the images' registries, as 'docker login' keeps them.")
+                        "Send your registry credentials from 'docker login' to the nodes.")
                 .value("--timeout", "DURATION",
-                        "How long tasks may take to be prepared, to stop and to run, each. Default: 5m.")
+                        "Timeout for each phase: preparing, stopping and starting tasks. Default: 5m.")
                 .footer("",
-                        "Without names all services move. Those that share a network move together. What does not come up in"
-                                + " Mure goes back by itself. A command that was cut off goes on when it is typed again.")
+                        "Without arguments, all services move. Services that share a network move together."
+                + " Services that fail to start in Mure are moved back automatically. To resume an"
+                + " interrupted import, run the same command again.")
                 .build();
     }
 

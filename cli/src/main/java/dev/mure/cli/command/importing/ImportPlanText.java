@@ -27,7 +27,7 @@ final class ImportPlanText {
                         formatPorts(move), String.join(", ", move.volumes()));
             }
             if (step.size() > 1) {
-                lines.add("step " + (i + 1) + " moves as one, since no network reaches from the swarm into Mure: "
+                lines.add("step " + (i + 1) + " moves these together, because networks can't span the swarm and Mure: "
                         + swarm.overlaysOf(ServiceMove.services(step)).stream().map(SwarmNetwork::name)
                                 .collect(Collectors.joining(", ")));
             }

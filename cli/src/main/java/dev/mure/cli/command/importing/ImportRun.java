@@ -23,7 +23,7 @@ import java.util.function.IntConsumer;
 final class ImportRun {
 
     private static final String RERUN_HINT =
-            "services may be stopped: type the command again to go on, or with --back to undo it";
+            "services may be stopped: run the command again to resume, or with --back to undo it";
 
     private final Invocation invocation;
     private final StepExecutor executor;
@@ -49,8 +49,8 @@ final class ImportRun {
         List<String> rollingBack = ReverseImportPlan.unfinishedRollbacks(swarm, requested);
         if (!rollingBack.isEmpty()) {
             invocation.warn(
-                    List.of("the way back of " + String.join(", ", rollingBack)
-                            + " was cut off: this run only ends it"));
+                    List.of("the rollback of " + String.join(", ", rollingBack)
+                            + " was interrupted: this run only completes it"));
             ExitCode exitCode = rollBack(rollingBack);
             return planOnly ? exitCode : ExitCode.ROLLED_BACK;
         }
@@ -112,7 +112,7 @@ final class ImportRun {
             throw new CommandException(ExitCode.FAILURE, "nothing was changed");
         }
         if (steps.isEmpty() || planOnly) {
-            invocation.out().append(steps.isEmpty() ? "Nothing to move.\n" : "Nothing is in the way.\n");
+            invocation.out().append(steps.isEmpty() ? "Nothing to move.\n" : "No blockers found.\n");
         }
     }
 
@@ -135,7 +135,7 @@ final class ImportRun {
             invocation.warn(List.of(e.getMessage()));
             invocation.err().flush();
             moveToSwarm(step.moves());
-            throw new CommandException(ExitCode.ROLLED_BACK, "this step was taken back; those before it stay in Mure");
+            throw new CommandException(ExitCode.ROLLED_BACK, "this step was rolled back; earlier steps stay in Mure");
         } catch (CommandException e) {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN, e.getMessage() + "; " + RERUN_HINT);
         }
@@ -146,7 +146,7 @@ final class ImportRun {
             executor.moveToSwarm(moves);
         } catch (CommandException e) {
             throw new CommandException(ExitCode.ROLLBACK_FAILED,
-                    e.getMessage() + "; the way back goes on with: "
+                    e.getMessage() + "; resume the rollback with: "
                             + swarm.rollbackCommand(moves.getFirst().service()));
         }
     }

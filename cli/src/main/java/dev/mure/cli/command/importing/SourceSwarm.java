@@ -88,11 +88,11 @@ final class SourceSwarm {
 
     private void requireManager() {
         if (getObject("/version", SourceSwarm::isMure)) {
-            throw failure("is Mure itself: name the socket of Docker's engine, usually unix:///var/run/docker.sock");
+            throw failure("is Mure itself: specify the socket of Docker's engine, usually unix:///var/run/docker.sock");
         }
         String problem = getObject("/info", info -> switch (info.object("Swarm").string("LocalNodeState")) {
-            case "inactive", "" -> "is in no swarm: run this on a manager of the swarm";
-            case "locked" -> "is locked: 'docker swarm unlock' comes first";
+            case "inactive", "" -> "is not part of a swarm: run this on a manager of the swarm";
+            case "locked" -> "is locked: run 'docker swarm unlock' first";
             default -> info.object("Swarm").isTrue("ControlAvailable")
                     ? ""
                     : "is a worker: run this on a manager of the swarm";
@@ -193,7 +193,7 @@ final class SourceSwarm {
     }
 
     private CommandException malformedResponse(String path, InvalidFieldException e) {
-        return failure("answers " + path + " with what can't be read: " + e.getMessage());
+        return failure("returned a response to " + path + " that can't be parsed: " + e.getMessage());
     }
 
     private CommandException failure(String message) {

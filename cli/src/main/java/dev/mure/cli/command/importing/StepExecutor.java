@@ -46,14 +46,14 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
         waiter.withStopGracePeriod(moves).await(() -> active.stream().map(ServiceMove::service)
                 .filter(service -> source.tasksOf(service).stream()
                         .anyMatch(task -> task.isAlive() || task.shouldRun()))
-                .findFirst().map(service -> service.name() + ": its tasks in the swarm have not ended"));
+                .findFirst().map(service -> service.name() + ": its tasks in the swarm have not stopped"));
 
         waiter.report("starting in Mure");
         target.advance(moves, Arrival.Phase.STARTED);
         waiter.await(() -> pendingReason(moves, Set.of(Progress.UP, Progress.GOOD)));
         monitor(moves);
         target.advance(moves, Arrival.Phase.DONE);
-        waiter.report("runs in Mure");
+        waiter.report("running in Mure");
     }
 
     private void prepare(ImportStep step, Map<String, RegistryLogin> logins) {
@@ -87,7 +87,7 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
      */
     private Optional<String> parkedSpec(ServiceMove move, SwarmService current) {
         if (current.isReturning()) {
-            throw new StepFailedException(current.name() + ": somebody takes it back");
+            throw new StepFailedException(current.name() + ": another import is moving it back");
         }
         if (current.isParked() && current.isStopped()) {
             return Optional.empty();
@@ -105,7 +105,7 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
     private Optional<String> pendingReason(List<ServiceMove> moves, Set<Progress> accepted) {
         List<ImportView> views = target.importsOf(moves).stream().filter(view -> !view.getRemoved()).toList();
         if (views.size() < moves.size()) {
-            throw new StepFailedException("somebody has removed a service of this step from Mure");
+            throw new StepFailedException("a service of this step was removed from Mure");
         }
         for (ImportView view : views) {
             if (view.getProgress() == Progress.FAILED) {
@@ -115,7 +115,7 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
         }
         return views.stream().filter(view -> !accepted.contains(view.getProgress())).findFirst()
                 .map(view -> view.getMessage().isEmpty()
-                        ? view.getServiceName() + ": is being watched"
+                        ? view.getServiceName() + ": is being monitored"
                         : view.getMessage());
     }
 
@@ -144,7 +144,7 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
             }
             return pendingReasons.stream().findFirst();
         });
-        waiter.report("runs in the swarm");
+        waiter.report("running in the swarm");
     }
 
     private Optional<String> restorePlacement(SwarmService service, List<String> pendingReasons) {
@@ -153,7 +153,7 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
         }
         return switch (PlacementRestorer.nextAction(swarm, service, source.tasksOf(service))) {
             case PlacementRestorer.Update(String spec) -> {
-                pendingReasons.add(service.name() + ": starts in the swarm");
+                pendingReasons.add(service.name() + ": starting in the swarm");
                 yield Optional.of(spec);
             }
             case PlacementRestorer.Wait(String reason) -> {
@@ -164,6 +164,6 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
     }
 
     private static String stillStoppingReason(ImportView view) {
-        return view.getServiceName() + ": its tasks in Mure have not ended";
+        return view.getServiceName() + ": its tasks in Mure have not stopped";
     }
 }

@@ -34,13 +34,13 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]",
-                "Show on this machine what Mure does: a cluster, updates, a killed leader.",
+                "Run a local demo: a cluster, rolling updates and a leader failover.",
                 "",
                 "Runs a script in a lab of three managers and three agents, needs neither Docker nor root, and"
                         + " cleans up after itself. Takes about a minute.")
-                .flag("--keep", "Leave the lab running and say how to talk to it.")
-                .flag("--quick", "Make no pauses for people who watch.")
-                .flag("--script", "Only print the script, which 'mure lab run' takes.")
+                .flag("--keep", "Leave the lab running and show how to connect to it.")
+                .flag("--quick", "Run without pauses.")
+                .flag("--script", "Only print the script, for use with 'mure lab run'.")
                 .build();
     }
 
@@ -49,7 +49,7 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         if (flags.isSet("--script") && flags.isSet("--keep")) {
-            throw new CliUsageException("--script starts no lab that --keep could keep: give one of them");
+            throw new CliUsageException("--script and --keep can't be used together: --script starts no lab");
         }
         CliEnvironment environment = invocation.environment();
         try {
@@ -64,12 +64,12 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
                     environment.nested(environment.screen()));
             LabDaemon.Setup setup =
                     new LabDaemon.Setup(lab.name(), LabStart.DEFAULT_COUNT, LabStart.DEFAULT_COUNT, distribution);
-            print(lab, "Three managers and three agents are started, each a process of its own.");
+            print(lab, "Starting three managers and three agents, each in its own process.");
             if (flags.isSet("--keep")) {
                 runAndKeepLab(setup, lab, text, environment.interrupts());
             } else {
                 LabDaemon.runDuring(setup, environment.interrupts(), () -> runScript(lab, text));
-                print(lab, "That was it: all is stopped and removed. 'mure demo --script' prints what was done.");
+                print(lab, "Demo finished: the lab is stopped and removed. 'mure demo --script' prints the script.");
             }
             return ExitCode.OK;
         } catch (IOException | UncheckedIOException | LabFailure e) {
@@ -103,10 +103,10 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
             runScript(lab, script);
         } catch (CommandException e) {
             throw new CommandException(ExitCode.FAILURE,
-                    e.getMessage() + "; the lab goes on until '" + stopCommand + "'");
+                    e.getMessage() + "; the lab keeps running until '" + stopCommand + "'");
         }
         print(lab, """
-                The lab goes on. To talk to it, and to break it:
+                The lab is still running. To use it, and to inject faults:
                     export MURE_HOST=%s
                     mure service ls
                     mure lab kill leader --name %s

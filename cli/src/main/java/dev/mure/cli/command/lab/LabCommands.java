@@ -24,7 +24,7 @@ public final class LabCommands implements CommandGroup {
 
     @Override
     public String description() {
-        return "Run a cluster on this machine and break it: kill, pause, cut, heal.";
+        return "Run a local test cluster and inject faults: kill, pause, cut, heal.";
     }
 
     @Override

@@ -15,8 +15,8 @@ record LabFault(FaultAction.Kind kind) implements Command {
         CommandSpec spec = NamedLab.command(kind.synopsis(), kind.description(), "",
                 (kind.synopsis().isEmpty()
                         ? ""
-                        : "Nodes are names such as m1 and a2, 'leader' or 'follower', with commas between. ")
-                        + "Says what you should see; 'mure lab status' tells whether it is so.")
+                        : "Nodes are a comma-separated list of names such as m1 and a2, 'leader' or 'follower'. ")
+                        + "Prints the expected effects; 'mure lab status' checks them.")
                 .build();
         // An offset such as -1h must not be parsed as a flag.
         spec.parser().unmatchedOptionsArePositionalParams(kind == FaultAction.Kind.CLOCK);

@@ -94,8 +94,8 @@ record LabScript(List<Step> steps) {
         boolean relative = time.startsWith("+");
         Duration notBefore = relative ? previousStart : parseTime(time);
         if (notBefore.compareTo(previousStart) < 0) {
-            throw new CliUsageException(time + " is before the line above: times count from the script's beginning,"
-                    + " or with a + from that line");
+            throw new CliUsageException(time + " is before the line above: times count from the start of the script, or from that"
+                + " line if prefixed with +");
         }
         return new Step(location, notBefore, relative ? parseTime(time.substring(1)) : Duration.ZERO, text,
                 parseAction(text));
@@ -121,7 +121,7 @@ record LabScript(List<Step> steps) {
                 yield new Action.ShowStatus(tokens.size() > 1);
             }
             case "start", "stop", "run" -> throw new CliUsageException(
-                    "'" + tokens.getFirst() + "' can't be in a script, which works on a lab that runs");
+                    "'" + tokens.getFirst() + "' can't be used in a script: scripts operate on a running lab");
             default -> {
                 FaultAction _ = FaultAction.parse(tokens);
                 yield new Action.InjectFault(tokens);
@@ -139,7 +139,8 @@ record LabScript(List<Step> steps) {
         if (tokens.size() < 2 || !tokens.getFirst().equals("mure") || tokens.get(1).equals("lab")
                 || tokens.get(1).startsWith("-")) {
             throw new CliUsageException(
-                    "expected a command for the lab's cluster, such as 'mure service ls'; faults stand without 'mure lab'");
+                    "expected a command for the lab's cluster, such as 'mure service ls'; write faults without"
+                + " 'mure lab'");
         }
         return new Action.RunCommand(tokens.subList(1, tokens.size()),
                 piped ? Optional.of(echoOutput(line.subList(1, pipe))) : Optional.empty(), expectFailure);

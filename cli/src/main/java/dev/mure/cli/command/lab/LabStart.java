@@ -28,11 +28,11 @@ final class LabStart implements Command {
 
     @Override
     public CommandSpec spec() {
-        return NamedLab.command("", "Start managers and agents as processes of this machine.", "",
-                "Needs neither Docker nor root. Returns when all are ready, and says how to reach them.")
-                .value("--managers", "N", "How many managers, 1 to " + Lab.MOST_MANAGERS + " (default 3).")
-                .value("--agents", "N", "How many agents, 0 to " + Lab.MOST_AGENTS + " (default 3).")
-                .flag("--foreground", "Do not return: the lab ends with this process, or with the one that started it.")
+        return NamedLab.command("", "Start managers and agents as local processes.", "",
+                "Needs neither Docker nor root. Returns when all are ready, and shows how to connect.")
+                .value("--managers", "N", "Number of managers, 1 to " + Lab.MOST_MANAGERS + " (default 3).")
+                .value("--agents", "N", "Number of agents, 0 to " + Lab.MOST_AGENTS + " (default 3).")
+                .flag("--foreground", "Run in the foreground: the lab stops when this process or its parent exits.")
                 .hidden(DAEMON_FLAG, false)
                 .build();
     }
@@ -98,7 +98,7 @@ final class LabStart implements Command {
                 .redirectErrorStream(true).start();
         try (InterruptHooks.Registration _ = interrupts.register(daemon::destroy);
                 BufferedReader output = daemon.inputReader()) {
-            String failure = "the lab was killed while it started";
+            String failure = "the lab was killed during startup";
             for (String line = output.readLine(); !READY.equals(line); line = output.readLine()) {
                 if (line == null) {
                     throw new CommandException(ExitCode.FAILURE, failure);

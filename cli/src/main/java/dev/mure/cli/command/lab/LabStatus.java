@@ -19,8 +19,8 @@ final class LabStatus implements Command {
 
     @Override
     public CommandSpec spec() {
-        return NamedLab.command("", "Show who leads, what was lost, and whether all is as the faults should make it.")
-                .flag("--wait", "Wait until all is as expected; fail if it is not within a minute.")
+        return NamedLab.command("", "Show the leader, lost writes, and whether the faults have the expected effects.")
+                .flag("--wait", "Wait until all expectations are met; fail after a minute.")
                 .build();
     }
 

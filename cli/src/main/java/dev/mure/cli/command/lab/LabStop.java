@@ -14,7 +14,7 @@ final class LabStop implements Command {
     @Override
     public CommandSpec spec() {
         return NamedLab
-                .command("", "End the lab with its tasks, and remove its files.", "", "That none runs is no error.")
+                .command("", "Stop the lab and its tasks, and remove its files.", "", "Succeeds even if no lab is running.")
                 .build();
     }
 

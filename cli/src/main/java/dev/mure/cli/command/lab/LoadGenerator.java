@@ -76,12 +76,12 @@ final class LoadGenerator {
             String status = new String(response.readNBytes(STATUS_LINE_PREFIX.length()), US_ASCII);
             response.transferTo(OutputStream.nullOutputStream());
             if (!status.matches("HTTP/1\\.[01] [0-9]{3}")) {
-                return Optional.of("no answer in HTTP");
+                return Optional.of("not an HTTP response");
             }
             return status.matches(".* [23]..") ? Optional.empty() : Optional.of(status);
         } catch (IOException e) {
             return Optional.of(completion.isDone()
-                    ? "no whole answer within " + GoDuration.format(timeout)
+                    ? "no complete response within " + GoDuration.format(timeout)
                     : String.valueOf(e.getMessage()));
         } finally {
             completion.complete(null);

@@ -18,8 +18,8 @@ record NamedLab(String name, boolean json, CliEnvironment environment) {
     /** Starts a command spec with the flags that all lab commands share. */
     static FlagSpecs command(String arguments, String... description) {
         return FlagSpecs.command(("[OPTIONS] " + arguments).strip(), description)
-                .value("--name", "NAME", "Which of your labs. Default: $MURE_LAB, else '" + DEFAULT_NAME + "'.")
-                .flag("--json", "Answer with a line of JSON.");
+                .value("--name", "NAME", "Name of the lab. Default: $MURE_LAB, else '" + DEFAULT_NAME + "'.")
+                .flag("--json", "Print the result as one line of JSON.");
     }
 
     static NamedLab of(Invocation invocation) {

@@ -100,8 +100,8 @@ final class ScriptRun {
         ExitCode exitCode = dispatcher.run(piped, command.arguments().toArray(String[]::new));
         if (command.expectFailure() ? NEVER_EXPECTED.contains(exitCode) : exitCode != ExitCode.OK) {
             throw exitCode == ExitCode.OK
-                    ? new CommandException(ExitCode.FAILURE, "the command succeeded, and '!' says that it fails")
-                    : new CommandException(exitCode, "the command ended with " + exitCode);
+                    ? new CommandException(ExitCode.FAILURE, "the command succeeded, but '!' expects it to fail")
+                    : new CommandException(exitCode, "the command exited with " + exitCode);
         }
     }
 

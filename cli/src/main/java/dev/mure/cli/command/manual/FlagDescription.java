@@ -39,7 +39,7 @@ record FlagDescription(List<String> names, String label, String defaultValue, St
                         matcher.replaceFirst(matcher.groupCount() > 1 ? "$2" : ""));
             }
         }
-        return new FlagDescription(names, label, required ? "must be given" : "", help);
+        return new FlagDescription(names, label, required ? "required" : "", help);
     }
 
     /** Returns the flag as it is typed: its names and the placeholder of its value. */

@@ -25,7 +25,7 @@ public final class ReferenceCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] DIR", "Write the reference of all commands into a directory.")
-                .flag("--man", "As man pages, not in Markdown.")
+                .flag("--man", "Write man pages instead of Markdown.")
                 .build();
     }
 

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 final class ReferencePages {
 
     private static final String NOTICE =
-            "<!-- Made of the commands' own help by `./mure reference docs/reference`. Change that, not this file. -->\n";
+            "<!-- Generated from the commands' help by `./mure reference docs/reference`. Edit the help, not this"
+                + " file. -->\n";
     /**
      * Matches text to format as code: anything that help puts in quotes, and flags, paths, variables, assignments and
      * templates.
@@ -36,13 +37,14 @@ final class ReferencePages {
                 new ReferencePages(command.name()).renderCommands(command)));
         pages.put("exit-codes.md", new ReferencePages("Exit codes").renderGlossaries(
                 EnvironmentReference.exitCodes(root),
-                "Scripts can rest on these numbers. 'mure exec' ends with the code of the command that it ran."));
+                "Scripts can rely on these codes. 'mure exec' exits with the code of the command that it ran."));
         pages.put("variables.md",
                 new ReferencePages("Environment variables").renderGlossaries(EnvironmentReference.VARIABLES,
-                        "What Mure's own programs read. A flag goes before a variable."));
+                        "Variables read by Mure's own programs. A flag takes precedence over a variable."));
         pages.put("files.md", new ReferencePages("Files, sockets and ports").renderGlossaries(
                 EnvironmentReference.FILES_AND_PORTS,
-                "As the packages have them. The services log to the journal: 'journalctl -u mure-manager -u mure-agent'."));
+                "Locations as installed by the packages. The services log to the journal: 'journalctl -u"
+                + " mure-manager -u mure-agent'."));
         return pages;
     }
 
@@ -52,7 +54,7 @@ final class ReferencePages {
                 The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md).
 
                 Every command takes `--help`, and `man mure` has them all. A flag without a value is off unless it is given, and can be given as
-                `--flag=false`. Defaults are those of a new object: an `update` leaves alone what it is not told to change.
+                `--flag=false`. Defaults are those of a new object: an `update` changes only the settings that you specify.
                 """);
         appendCommandTable(root.subcommands(), "%s.md");
         page.append("\n## Global options\n");
@@ -93,7 +95,7 @@ final class ReferencePages {
      * @param link the link template, with {@code %s} for a command's simple name
      */
     private void appendCommandTable(List<CommandDescription> commands, String link) {
-        appendHeader("Command", "What it does");
+        appendHeader("Command", "Description");
         commands.forEach(
                 command -> appendRow("[`" + command.name() + "`](" + link.replace("%s", command.simpleName()) + ")",
                         toMarkdown(command.summary())));

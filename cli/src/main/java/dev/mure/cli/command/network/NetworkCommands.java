@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class NetworkCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Make networks in which services on all nodes find each other.";
+        return "Manage networks that connect services across nodes.";
     }
 
     @Override

@@ -16,16 +16,16 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure network create}. */
 final class NetworkCreate implements Command {
-    private static final String IPAM_REASON = "each node gives addresses out of a part of its own; use --subnet";
+    private static final String IPAM_REASON = "each node allocates addresses from its own part of the subnet; use --subnet";
 
     private static final List<UnsupportedFlag> UNSUPPORTED_FLAGS = List.of(
-            new UnsupportedFlag("--scope", true, List.of("", "swarm"), "networks reach all nodes"),
+            new UnsupportedFlag("--scope", true, List.of("", "swarm"), "networks span all nodes"),
             new UnsupportedFlag("--ipv4", false, List.of("true"), "networks have IPv4 addresses only"),
             new UnsupportedFlag("--ipv6", false, List.of("false"), "networks have IPv4 addresses only"),
             new UnsupportedFlag("--ingress", false, List.of("false"), "published ports need no network"),
             new UnsupportedFlag("--config-only", false, List.of("false"),
-                    "all settings are those of the network itself"),
-            new UnsupportedFlag("--config-from", true, List.of(""), "all settings are those of the network itself"),
+                    "each network has its own configuration"),
+            new UnsupportedFlag("--config-from", true, List.of(""), "each network has its own configuration"),
             new UnsupportedFlag("--gateway", true, List.of(), IPAM_REASON),
             new UnsupportedFlag("--ip-range", true, List.of(), IPAM_REASON),
             new UnsupportedFlag("--aux-address", true, List.of(), IPAM_REASON),
@@ -35,17 +35,18 @@ final class NetworkCreate implements Command {
     @Override
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs
-                .command("[OPTIONS] NETWORK", "Make a network in which services on all nodes find each other.", "",
-                        "All that goes from node to node is encrypted.")
+                .command("[OPTIONS] NETWORK", "Create a network that connects services across nodes.", "",
+                        "All traffic between nodes is encrypted.")
                 .list("--subnet", "RANGE",
-                        "Its addresses, for example 10.80.0.0/16; from /8 to /26. Default: a free range for 127 nodes.")
-                .flag("--internal", "Let nothing out of it and nothing in.")
-                .flag("--attachable", "Let containers join that are no tasks: 'docker run --network NETWORK'.")
-                .list("--label", "KEY=VALUE", "A label of the network. May be repeated.")
-                .value("-d", "--driver", "DRIVER", "overlay or bridge, which mean the same here.")
+                        "Subnet in CIDR format, for example 10.80.0.0/16; from /8 to /26. Default: a free range for"
+                + " 127 nodes.")
+                .flag("--internal", "Block all traffic into and out of the network.")
+                .flag("--attachable", "Allow standalone containers to attach: 'docker run --network NETWORK'.")
+                .list("--label", "KEY=VALUE", "Set a label on the network. May be repeated.")
+                .value("-d", "--driver", "DRIVER", "overlay or bridge, which are equivalent in Mure.")
                 .list("-o", "--opt", "KEY=VALUE",
-                        "An option of Docker's driver. com.docker.network.driver.mtu=1400 makes packets smaller; others are kept"
-                                + " and shown, and change nothing. May be repeated.");
+                        "Docker driver option. com.docker.network.driver.mtu=1400 lowers the MTU; other options are"
+                + " stored and shown, but have no effect. May be repeated.");
         UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
         return specs.build();
     }

@@ -21,9 +21,9 @@ final class NetworkInspect implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads
-                .declare(FlagSpecs.command("[OPTIONS] NETWORK [NETWORK...]", "Show all about one or more networks.")
+                .declare(FlagSpecs.command("[OPTIONS] NETWORK [NETWORK...]", "Show details of one or more networks.")
                         .value("-f", "--format", "FORMAT", "'json' or a template such as '{{.Id}}'.")
-                        .flag("-v", "--verbose", "Show the services in it too, with the addresses of their tasks."))
+                        .flag("-v", "--verbose", "Also show the attached services and the addresses of their tasks."))
                 .build();
     }
 

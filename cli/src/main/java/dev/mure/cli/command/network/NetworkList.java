@@ -32,7 +32,7 @@ final class NetworkList implements Command {
                 .declare(
                         FormatFlags.declareForLists(FlagSpecs.command("[OPTIONS]", "List the networks of the cluster."),
                                 String.join(", ", FILTERS)))
-                .flag("--no-trunc", "Print whole ids.")
+                .flag("--no-trunc", "Do not truncate IDs.")
                 .aliases("list")
                 .build();
     }

@@ -16,9 +16,9 @@ import picocli.CommandLine.Model.CommandSpec;
 final class NetworkRemove implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] NETWORK [NETWORK...]", "Remove one or more networks that no service is in.")
+        return FlagSpecs.command("[OPTIONS] NETWORK [NETWORK...]", "Remove one or more networks that no service uses.")
                 .aliases("remove")
-                .flag("-f", "--force", "Take one that does not exist for removed.")
+                .flag("-f", "--force", "Do not fail if the network does not exist.")
                 .build();
     }
 

@@ -103,7 +103,7 @@ final class DrainFollower {
                 .getNodesList()) {
             if (view.getNode().getId().equals(id) && view.getNode().getAvailability() != Node.Availability.DRAIN) {
                 throw new CommandException(ExitCode.FAILURE,
-                        "node " + name + " is not drained any more: its availability was changed in the meantime");
+                        "node " + name + " is no longer drained: its availability was changed in the meantime");
             }
         }
     }

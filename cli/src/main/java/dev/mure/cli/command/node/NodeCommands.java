@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Look at the machines of the cluster, keep tasks from them, and choose the managers.";
+        return "Manage nodes: list, drain, promote, demote and remove them.";
     }
 
     @Override

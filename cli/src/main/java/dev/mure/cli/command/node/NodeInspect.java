@@ -21,7 +21,7 @@ final class NodeInspect implements Command {
     public CommandSpec spec() {
         return StaleReads.declare(
                 InspectFlags.declare(
-                        FlagSpecs.command("[OPTIONS] self|NODE [NODE...]", "Show all about one or more nodes."),
+                        FlagSpecs.command("[OPTIONS] self|NODE [NODE...]", "Show details of one or more nodes."),
                         "{{.Spec.Availability}}"))
                 .build();
     }

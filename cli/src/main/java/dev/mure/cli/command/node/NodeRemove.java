@@ -19,12 +19,13 @@ final class NodeRemove implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NODE [NODE...]", "Remove one or more nodes from the cluster.", "",
-                "The node must be down, and a manager must not answer any more or have left. It does not come back: on the same"
-                        + " machine a new node starts with an empty data directory.")
+                "The node must be down, and a manager must be unreachable or have left. A removed node can't"
+                + " rejoin: to reuse the machine, join it as a new node with an empty data directory.")
                 .aliases("remove")
-                .flag("-f", "--force", "Remove a node that is not down too; its tasks count as lost.")
+                .flag("-f", "--force", "Remove a node even if it is not down; its tasks count as lost.")
                 .flag("--release-volumes",
-                        "Let tasks whose data was there start with empty volumes elsewhere; else they wait for 'mure volume release'.")
+                        "Let tasks with data on the node start elsewhere with empty volumes; otherwise they wait"
+                + " for 'mure volume release'.")
                 .build();
     }
 
@@ -60,7 +61,7 @@ final class NodeRemove implements Command {
      * Describes a volume lost with the node, for example {@code volume dbdata went with n2, with the data of db.1; …}.
      */
     private static String describeLostVolume(VolumeGone volume, String node, boolean release) {
-        String message = "volume " + volume.getName() + " went with " + node;
+        String message = "volume " + volume.getName() + " was lost with " + node;
         if (volume.getUsersCount() == 0) {
             return message;
         }

@@ -22,7 +22,7 @@ final class NodeTasks implements Command {
     @Override
     public CommandSpec spec() {
         return TaskList.declare(FlagSpecs.command("[OPTIONS] [NODE...]",
-                "List the tasks of one or more nodes, by default of the one that answers.")).build();
+                "List the tasks of one or more nodes, by default those of the current node.")).build();
     }
 
     @Override

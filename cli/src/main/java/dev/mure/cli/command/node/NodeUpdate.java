@@ -28,16 +28,17 @@ final class NodeUpdate implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NODE", "Change a node's availability, labels and role.", "",
-                "A drained node's tasks are replaced elsewhere, within what the services' --max-unavailable allows.")
+                "A drained node's tasks are replaced elsewhere, within each service's --max-unavailable limit.")
                 .value("--availability", "AVAILABILITY",
                         "active, pause (its tasks stay, no new ones) or drain (its tasks go elsewhere).")
-                .list("--label-add", "KEY=VALUE", "Add or change a label, to which constraints refer. May be repeated.")
+                .list("--label-add", "KEY=VALUE", "Add or change a label, for use in constraints. May be repeated.")
                 .list("--label-rm", "KEY", "Remove a label. May be repeated.")
-                .value("--role", "ROLE", "worker or manager: as 'mure node demote' and 'mure node promote'.")
-                .flag("--plan", "Change nothing; print where the node's tasks would go and how long it would take. Ends"
-                        + " with 1 if one would find no other node.")
+                .value("--role", "ROLE", "worker or manager: same as 'mure node demote' and 'mure node promote'.")
+                .flag("--plan", "Dry run: show where the node's tasks would move and how long it would take. Exits"
+                + " with 1 if a task could not be rescheduled.")
                 .flag("--wait",
-                        "With --availability drain: wait until the node's tasks have left, and say what holds them up.")
+                        "With --availability drain: wait until the node's tasks have left, and show what blocks"
+                + " them.")
                 .flag("-q", "--quiet", "With --wait: print no progress.")
                 .build();
     }
@@ -62,7 +63,7 @@ final class NodeUpdate implements Command {
             });
         }
         if (flags.isSet("--wait") && request.getAvailability() != Node.Availability.DRAIN) {
-            throw new CliUsageException("--wait goes with --availability drain: nothing else takes tasks from a node");
+            throw new CliUsageException("--wait requires --availability drain: only a drain moves tasks off a node");
         }
         String role = flags.value("--role");
         if (role != null) {
@@ -140,11 +141,11 @@ final class NodeUpdate implements Command {
         private static String describeOutcome(PlannedDeparture task) {
             return switch (task.getFate()) {
                 case MOVES -> "move to " + task.getToNodeName();
-                case ENDS -> "stop, and need no successor";
+                case ENDS -> "stop, and need no replacement";
                 case FINISHES -> "finish there first: it is a running job";
                 case STAYS -> "stay: " + task.getReason();
                 case STRANDED -> "stop, and nothing would run in its place: " + task.getReason();
-                case FATE_UNSPECIFIED, UNRECOGNIZED -> "leave later than the plan looks ahead";
+                case FATE_UNSPECIFIED, UNRECOGNIZED -> "leave after the period that the plan covers";
             };
         }
     }

@@ -34,11 +34,13 @@ record RoleChange(CertificateRole role) implements Command {
     public CommandSpec spec() {
         return (role == CertificateRole.CERTIFICATE_ROLE_MANAGER
                 ? FlagSpecs.command("NODE [NODE...]", "Promote one or more nodes to manager in the swarm.", "",
-                        "A node manages as soon as a manager process on its data directory has joined: one that stands by, because the"
-                                + " node was demoted or it was started with 'mure manager --standby', does so by itself.")
+                        "The promotion takes effect once a manager process on the node's data directory has joined."
+                + " A standby manager, left by a demotion or started with 'mure manager --standby', joins"
+                + " automatically.")
                 : FlagSpecs.command("NODE [NODE...]", "Demote one or more nodes from manager in the swarm.", "",
-                        "The node loses its vote and goes on as a worker; its tasks stay, and its manager process stands by. Refused"
-                                + " if it is the last manager, or if too few of the others answer."))
+                        "The node loses its vote and continues as a worker; its tasks keep running, and its manager"
+                + " process goes into standby. Refused if it is the last manager, or if too few other"
+                + " managers are reachable."))
                 .build();
     }
 

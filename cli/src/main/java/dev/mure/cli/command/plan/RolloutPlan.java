@@ -8,8 +8,8 @@ import dev.mure.v1.PlanUpdateResponse;
 /** Implements {@code --plan} for the commands that control a rollout or roll back a service. */
 public final class RolloutPlan {
     /** The help text of the flag. */
-    public static final String HELP = "Change nothing; print which tasks would be replaced, in which waves, how long it"
-            + " would take and what would block it. Ends with 1 if something would.";
+    public static final String HELP = "Dry run: show which tasks would be replaced, in which waves, how long it would take"
+                + " and what would block it. Exits with 1 if there are blockers.";
 
     private RolloutPlan() {}
 
@@ -21,10 +21,10 @@ public final class RolloutPlan {
     public static ExitCode show(Invocation invocation, String service, PlanRolloutRequest.Builder request) {
         PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());
         invocation.out().append(switch (plan.getEffect()) {
-            case NEW_REVISION -> service + " would go back to revision " + plan.getRevision() + ".\n";
+            case NEW_REVISION -> service + " would roll back to revision " + plan.getRevision() + ".\n";
             case UNCHANGED -> "Nothing would change.\n";
             case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
-                    service + " would go on to revision " + plan.getRevision() + ".\n";
+                    service + " would continue to revision " + plan.getRevision() + ".\n";
         }).append(UpdatePlanText.details(service, plan));
         return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;
     }

@@ -51,12 +51,12 @@ public enum PolicyFlags {
     private List<FieldFlag> limits() {
         return List.of(
                 new FieldFlag("", prefix + "parallelism", "N|P%",
-                        "Tasks replaced at once in " + subject + ", or percent of all; 0 = all." + defaultNote("1"),
+                        "Tasks replaced simultaneously in " + subject + ", as a number or percentage; 0 = all." + defaultNote("1"),
                         path + "parallelism", PolicyFlags::parseSlots),
                 flag("delay", "DURATION",
-                        "Pause after each task before its place is taken by the next: 10s, 1m30s." + defaultNote("0s")),
+                        "Delay after each task before the next is replaced: 10s, 1m30s." + defaultNote("0s")),
                 flag("monitor", "DURATION",
-                        "How long to watch after each started task before " + subject + " may complete."
+                        "Time to monitor each new task for failure before " + subject + " may complete."
                                 + defaultNote("5s, also for 0s")),
                 new FieldFlag("", prefix + "failure-action", "ACTION",
                         "What to do when too many tasks fail in " + subject + ": "
@@ -64,14 +64,14 @@ public enum PolicyFlags {
                                 + defaultNote("pause"),
                         path + "failure_action", this::parseFailureAction),
                 flag("max-failure-ratio", "RATIO",
-                        "Share of tasks, 0 to 1, that may fail in " + subject + " before that is done."
+                        "Fraction of tasks, 0 to 1, that may fail in " + subject + " before the failure action is taken."
                                 + defaultNote("0")),
                 flag("min-healthy", "DURATION",
-                        "A new task is good when it has been running, and healthy, for so long." + defaultNote("0s")),
+                        "Time that a new task must be running and healthy to count as good." + defaultNote("0s")),
                 flag("start-deadline", "DURATION",
-                        "A task that is not good after so long has failed." + defaultNote("5m, also for 0s")),
+                        "Time for a new task to become good before it counts as failed." + defaultNote("5m, also for 0s")),
                 flag("progress-deadline", "DURATION",
-                        "Without a task that gets good for so long, " + subject + " stops, delays not counted."
+                        "If no task becomes good within this time, " + subject + " stops. Delays are not counted."
                                 + defaultNote("10m, also for 0s")));
     }
 
@@ -79,15 +79,16 @@ public enum PolicyFlags {
     public List<FieldFlag> all() {
         List<FieldFlag> flags = new ArrayList<>(limits());
         flags.add(flag("order", "ORDER",
-                "stop-first (default), start-first, or auto: start-first where there is room for both tasks."));
+                "stop-first (default), start-first, or auto: start-first where there is capacity for both tasks."));
         if (this == UPDATE) {
             flags.add(new FieldFlag("", prefix + "canary", "N|P%",
                     "Pause after the first N tasks or P percent until the rollout is promoted; 0 = no canary (default).",
                     path + "canary", PolicyFlags::parseSlots));
             flags.add(flag("canary-wait", "DURATION",
-                    "Promote the canary by itself when it has been good for so long; 0s = wait for you (default)."));
+                    "Promote the canary automatically once it has been good for this long; 0s = promote manually"
+                + " (default)."));
             flags.add(new FieldFlag("", prefix + "pause-after", "LIST",
-                    "Pause whenever so many tasks are done, for example 1,25%; empty = never (default).",
+                    "Pause each time this many tasks are updated, for example 1,25%; empty = never (default).",
                     path + "pause_after", PolicyFlags::parseStages));
         }
         return flags;
@@ -150,7 +151,7 @@ public enum PolicyFlags {
             throw Flags.invalid(flag, ShareText.format(share),
                     allowZero
                             ? ShareText.EXPECTED + ", from 1%"
-                            : "whole numbers from 1 or percentages from 1%, with commas between");
+                            : "whole numbers from 1 or percentages from 1%, separated by commas");
         }
         return share;
     }

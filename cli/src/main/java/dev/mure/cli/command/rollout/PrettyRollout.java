@@ -59,7 +59,7 @@ final class PrettyRollout {
         if (rollout.hasCompletedAt()) {
             appendLine("Completed", HumanDuration.ago(DockerText.since(rollout.getCompletedAt(), now)));
         }
-        appendLine("Progress", view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in work, "
+        appendLine("Progress", view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in progress, "
                 + view.getFailed() + " failed");
         if (view.hasEstimate()) {
             appendLine("Estimate", "about " + formatSeconds(DockerText.of(view.getEstimate()).toMillis()) + " left");
@@ -88,7 +88,7 @@ final class PrettyRollout {
                 return DockerText.withoutDigest(candidate.getRevision().getTask().getContainer().getImage());
             }
         }
-        return "(forgotten)";
+        return "(pruned)";
     }
 
     /** Formats the stages, for example {@code canary 1 (passed), 25% (next), 50%}. */
@@ -108,11 +108,11 @@ final class PrettyRollout {
             nextFound |= !passed;
         }
         if (rollout.getCanaryUntilClockMillis() > 0) {
-            stages.append(", goes on by itself in ").append(timeUntil(rollout.getCanaryUntilClockMillis()));
+            stages.append(", continues automatically in ").append(timeUntil(rollout.getCanaryUntilClockMillis()));
         }
         if (rollout.getStepUntilSlots() > 0) {
             stages.append(stages.isEmpty() ? "" : ", ").append("pauses when ").append(rollout.getStepUntilSlots())
-                    .append(" are begun");
+                    .append(" have started");
         }
         return stages.toString();
     }
@@ -135,7 +135,7 @@ final class PrettyRollout {
             }
         }
         if (any) {
-            text.append("\nSlots in work:\n").append(table.print());
+            text.append("\nSlots in progress:\n").append(table.print());
         }
     }
 
@@ -160,7 +160,7 @@ final class PrettyRollout {
             details.append(", ").append(slot.getInfrastructureFailures()).append(" infrastructure failures");
         }
         if (slot.getRetryClockMillis() > 0) {
-            details.append(", next try in ").append(timeUntil(slot.getRetryClockMillis()));
+            details.append(", retry in ").append(timeUntil(slot.getRetryClockMillis()));
         }
         if (slot.getDeadlineClockMillis() > 0) {
             details.append(", deadline in ").append(timeUntil(slot.getDeadlineClockMillis()));

@@ -14,8 +14,8 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RolloutAbort implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE", "Give a rollout up: go back to the newest stable revision.", "",
-                "Goes by the service's rollback policy; 'rollout watch' shows how.")
+        return FlagSpecs.command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the newest stable revision.", "",
+                "Uses the service's rollback policy; 'rollout watch' shows the progress.")
                 .flag("--plan", RolloutPlan.HELP).build();
     }
 
@@ -28,7 +28,7 @@ final class RolloutAbort implements Command {
             return RolloutControlCommand.plan(invocation, service, abort);
         }
         ControlRolloutResponse response = RolloutControlCommand.send(invocation, service, abort);
-        invocation.out().append(service + " goes back to revision " + response.getRevision() + "\n");
+        invocation.out().append(service + " is rolling back to revision " + response.getRevision() + "\n");
         return ExitCode.OK;
     }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class RolloutCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Look at rolling updates and rollbacks, pause them, go on, go back.";
+        return "Manage rolling updates and rollbacks: watch, pause, resume, abort.";
     }
 
     @Override

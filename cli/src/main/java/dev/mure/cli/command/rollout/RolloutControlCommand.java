@@ -26,19 +26,20 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
 
     static Command pause() {
         return new RolloutControlCommand("Pause a rollout.",
-                "After the answer no new task is replaced; those whose old task was told to stop are finished.",
+                "Once this command returns, no more tasks are replaced. Slots whose old task is already stopping"
+                + " are completed.",
                 ControlRolloutRequest.newBuilder().setPause(PauseRollout.getDefaultInstance()).build(), "paused");
     }
 
     static Command promote() {
-        return new RolloutControlCommand("Go on with a rollout, past its canary and all other stages.",
-                "Use 'rollout resume' to go on to the next stage only.",
+        return new RolloutControlCommand("Continue a rollout past its canary and all other stages.",
+                "Use 'rollout resume' to continue to the next stage only.",
                 ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance()).build(), "promoted");
     }
 
     static Command resume() {
-        return new RolloutControlCommand("Go on with a paused rollout, up to its next stage.",
-                "Failures are counted anew.",
+        return new RolloutControlCommand("Resume a paused rollout, up to its next stage.",
+                "Resets the failure count.",
                 ControlRolloutRequest.newBuilder().setResume(ResumeRollout.getDefaultInstance()).build(), "resumed");
     }
 

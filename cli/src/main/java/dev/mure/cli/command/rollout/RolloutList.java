@@ -30,8 +30,8 @@ final class RolloutList implements Command {
     @Override
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs.command("[OPTIONS]", "List the newest rollout of each service.").aliases("list")
-                .list("-f", "--filter", "KEY=VALUE", "Show only what matches: service, state. May be repeated.");
-        return StaleReads.declare(FormatFlags.declareForTables(specs, "Print only the services' names.")).build();
+                .list("-f", "--filter", "KEY=VALUE", "Filter by: service, state. May be repeated.");
+        return StaleReads.declare(FormatFlags.declareForTables(specs, "Print only service names.")).build();
     }
 
     @Override

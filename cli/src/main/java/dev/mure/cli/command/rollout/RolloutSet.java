@@ -15,8 +15,8 @@ final class RolloutSet implements Command {
     @Override
     public CommandSpec spec() {
         return PolicyFlags.CURRENT
-                .declareLimits(FlagSpecs.command("OPTIONS SERVICE", "Change what the rollout under way goes by.", "",
-                        "The service's own policy, by which the next one goes, stays as it is."))
+                .declareLimits(FlagSpecs.command("OPTIONS SERVICE", "Change the policy of the rollout in progress.", "",
+                        "The service's own policy, which applies to later rollouts, is not changed."))
                 .build();
     }
 

@@ -20,7 +20,7 @@ final class RolloutStatus implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(FlagSpecs.command("[OPTIONS] SERVICE",
-                "Show how a rollout stands, what it waits for, and why it stopped.")).build();
+                "Show a rollout's progress, what it is waiting for, and why it stopped.")).build();
     }
 
     @Override

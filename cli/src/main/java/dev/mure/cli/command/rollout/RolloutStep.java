@@ -18,7 +18,7 @@ final class RolloutStep implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE [N]", "Replace N more tasks (1 unless given), then pause.")
+        return FlagSpecs.command("[OPTIONS] SERVICE [N]", "Replace N more tasks (1 by default), then pause.")
                 .flag("--plan", RolloutPlan.HELP).build();
     }
 
@@ -38,6 +38,6 @@ final class RolloutStep implements Command {
             return RolloutControlCommand.plan(invocation, arguments.getFirst(), step);
         }
         return RolloutControlCommand.sendAndConfirm(invocation, arguments.getFirst(), step,
-                "goes on for " + slots + (slots == 1 ? " task" : " tasks"));
+                "continues for " + slots + (slots == 1 ? " task" : " tasks"));
     }
 }

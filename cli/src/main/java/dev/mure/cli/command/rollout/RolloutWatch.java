@@ -13,9 +13,9 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RolloutWatch implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE", "Show a rollout as it goes on, until it ends.", "",
-                "Ends with 0 when it completed, 10 when it is paused, 11 when it was rolled back, 12 when the rollback failed"
-                        + " too, 13 when it made no progress.")
+        return FlagSpecs.command("[OPTIONS] SERVICE", "Follow the progress of a rollout until it ends.", "",
+                "Exits with 0 if it completed, 10 if it is paused, 11 if it was rolled back, 12 if the rollback"
+                + " failed too, 13 if it made no progress.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
 

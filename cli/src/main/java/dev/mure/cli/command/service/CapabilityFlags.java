@@ -20,8 +20,8 @@ final class CapabilityFlags {
 
     static void declare(FlagSpecs specs) {
         specs.list(ADD, "CAPABILITY",
-                "Something that the container may do beyond the usual, for example NET_ADMIN, or ALL. May be repeated.")
-                .list(DROP, "CAPABILITY", "Something that it may not do, or ALL. May be repeated.");
+                "Add a Linux capability, for example NET_ADMIN, or ALL. May be repeated.")
+                .list(DROP, "CAPABILITY", "Drop a Linux capability, or ALL. May be repeated.");
     }
 
     static void apply(Flags flags, ContainerSpec.Builder container) {

@@ -14,13 +14,14 @@ import java.util.List;
 final class HealthFlags {
     static final List<FieldFlag> FIELDS = List.of(
             new FieldFlag("", "--health-cmd", "COMMAND",
-                    "Line for the image's shell that checks the task; exit code 0 = healthy. Empty: the image's own check.",
+                    "Health check command, run by the image's shell; exit code 0 = healthy. Empty: the image's own"
+                + " check.",
                     "task.container.health.test", HealthFlags::shellCommand),
             FieldFlag.of("--health-interval", "DURATION", "Time between two checks. Default 30s.",
                     "task.container.health.interval"),
-            FieldFlag.of("--health-retries", "COUNT", "Failures in a row that make a task unhealthy. Default 3.",
+            FieldFlag.of("--health-retries", "COUNT", "Consecutive failures that make a task unhealthy. Default 3.",
                     "task.container.health.retries"),
-            FieldFlag.of("--health-timeout", "DURATION", "Time after which a check has failed. Default 30s.",
+            FieldFlag.of("--health-timeout", "DURATION", "Timeout of each check. Default 30s.",
                     "task.container.health.timeout"),
             FieldFlag.of("--health-start-period", "DURATION",
                     "Time after the start in which failures don't count. Default 0s.",
@@ -34,7 +35,7 @@ final class HealthFlags {
 
     static void declare(FlagSpecs specs) {
         FIELDS.forEach(flag -> flag.declare(specs));
-        specs.flag("--no-healthcheck", "Check nothing, even if the image has a check.");
+        specs.flag("--no-healthcheck", "Disable health checks, including the image's own.");
     }
 
     static void apply(Flags flags, ServiceSpec.Builder spec) {

@@ -25,8 +25,8 @@ public final class ImageFlags {
     public static FlagSpecs declare(FlagSpecs specs) {
         return specs
                 .flag(WITH_REGISTRY_AUTH,
-                        "Give the nodes your login for the image's registry, as 'docker login' keeps it.")
-                .flag(NO_RESOLVE_IMAGE, "Don't look up which image exactly the tag means now, nor check its platform.");
+                        "Send your registry credentials from 'docker login' to the nodes.")
+                .flag(NO_RESOLVE_IMAGE, "Do not query the registry to resolve the image digest and supported platforms.");
     }
 
     /** Returns the resolution mode for an image that this command sets. */

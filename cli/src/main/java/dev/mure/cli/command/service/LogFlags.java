@@ -16,8 +16,8 @@ final class LogFlags {
 
     static void declare(FlagSpecs specs) {
         specs.value(DRIVER, "DRIVER",
-                "Where the engine puts what tasks write, for example journald. Default: as the node does.")
-                .list(OPTION, "KEY=VALUE", "An option of the log driver, for example max-size=10m. May be repeated.");
+                "Logging driver, for example journald. Default: the node's driver.")
+                .list(OPTION, "KEY=VALUE", "Logging driver option, for example max-size=10m. May be repeated.");
     }
 
     static void apply(Flags flags, TaskSpec.Builder task) {

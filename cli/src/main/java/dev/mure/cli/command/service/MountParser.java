@@ -17,9 +17,9 @@ import java.util.Locale;
 final class MountParser {
     private static final int OCTAL = 8;
     private static final String EXPECTED =
-            "options such as type=volume,source=data,target=/data (there are: type, source,"
-                    + " target, readonly, bind-propagation, bind-recursive, bind-create-src, volume-driver, volume-opt,"
-                    + " volume-label, volume-nocopy, volume-subpath, tmpfs-size, tmpfs-mode)";
+            "options such as type=volume,source=data,target=/data (valid keys: type, source, target, readonly,"
+                + " bind-propagation, bind-recursive, bind-create-src, volume-driver, volume-opt,"
+                + " volume-label, volume-nocopy, volume-subpath, tmpfs-size, tmpfs-mode)";
 
     private final String flag;
     private final String text;
@@ -168,7 +168,7 @@ final class MountParser {
             }
         }
         if (quoted) {
-            throw invalid("a second quotation mark");
+            throw invalid("a closing quotation mark");
         }
         fields.add(field.toString());
         return fields;

@@ -67,7 +67,7 @@ final class PortEdits implements ListFlags.Rule<PortEntry> {
                     PortEntry other = byBinding.putIfAbsent(Binding.of(port), port);
                     if (other != null) {
                         throw Flags.invalid(addFlag, text, "another published port: " + port.published()
-                                + " leads to port " + other.target() + " already"
+                                + " maps to port " + other.target() + " already"
                                 + (ports.contains(other)
                                         ? "; to move it, add " + removeFlag + ' ' + removalArgument(other)
                                         : ""));

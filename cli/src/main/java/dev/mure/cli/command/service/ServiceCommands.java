@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Create, look at, update, take back and remove services.";
+        return "Manage services: create, inspect, update, roll back and remove them.";
     }
 
     @Override

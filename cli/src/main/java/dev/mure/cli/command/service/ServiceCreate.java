@@ -21,7 +21,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code mure service create}. */
 final class ServiceCreate implements Command {
     private static final String EXIT_CODE_HELP =
-            "Waits until all tasks run. Ends with 13 when for the update's progress deadline no further task does.";
+            "Waits until all tasks are running. Exits with 13 if no further task starts within the update progress"
+                + " deadline.";
     private static final int MAX_RANDOM_NAME_ATTEMPTS = 5;
 
     @Override
@@ -29,12 +30,13 @@ final class ServiceCreate implements Command {
         FlagSpecs specs = FlagSpecs
                 .command("[OPTIONS] IMAGE [COMMAND] [ARG...]",
                         "Create a service: a number of tasks that run the same image.", "", EXIT_CODE_HELP)
-                .value("--name", "NAME", "Name of the service; one is made up if it is not given.")
+                .value("--name", "NAME", "Name of the service; generated if omitted.")
                 .value("--mode", "MODE",
-                        "replicated (default): a number of tasks; global: one task on each node; replicated-job and global-job: the same for"
-                                + " tasks that run to their end once, and again with 'service update --force'.")
+                        "replicated (default): a number of tasks; global: one task on each node; replicated-job and"
+                + " global-job: the same for tasks that run to completion once, and again on 'service"
+                + " update --force'.")
                 .list("--env-file", "FILE",
-                        "File with lines KEY=VALUE, as they are: quotes belong to the value. May be repeated.");
+                        "File of KEY=VALUE lines, read literally: quotes are part of the value. May be repeated.");
         SpecTable.LISTS.forEach(list -> list.declareForCreate(specs.group(SpecTable.group(list))));
         return SpecFlags.declare(ImageFlags.declare(specs.group("")))
                 .footer("", "Example:",

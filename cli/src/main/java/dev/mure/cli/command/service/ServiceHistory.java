@@ -24,9 +24,8 @@ final class ServiceHistory implements Command {
     public CommandSpec spec() {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
                 "List the revisions of a service.", "",
-                "STATE says which one is current, which ones were stable (all tasks ran it), and to which one a rollback"
-                        + " would go."),
-                "Print only numbers.")).build();
+                "STATE marks the current revision, stable revisions (all tasks ran them) and the rollback target."),
+                "Print only revision numbers.")).build();
     }
 
     @Override

@@ -22,9 +22,9 @@ final class ServiceInspect implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(InspectFlags
-                .declare(FlagSpecs.command("[OPTIONS] SERVICE [SERVICE...]", "Show all about one or more services."),
+                .declare(FlagSpecs.command("[OPTIONS] SERVICE [SERVICE...]", "Show details of one or more services."),
                         "{{json .UpdateStatus}}"))
-                .value("--revision", "N", "Show what an older revision runs, of those that 'service history' lists.")
+                .value("--revision", "N", "Show the spec of an older revision, as listed by 'service history'.")
                 .build();
     }
 

@@ -17,12 +17,13 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ServiceRollback implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE", "Take a service back to an older revision.", "",
-                "Without --to it is the newest stable one with another spec than the current one: one whose rollout completed. Replicas,"
-                        + " labels and policies stay as they are. Ends with 10 when it is paused, 12 when it fails.")
-                .value("--to", "REVISION", "Number of the revision to go to, of those that 'service history' lists.")
+        return FlagSpecs.command("[OPTIONS] SERVICE", "Roll back a service to an older revision.", "",
+                "Without --to, the target is the newest stable revision (its rollout completed) whose spec differs"
+                + " from the current one. Replicas, labels and policies are not changed. Exits with 10 if"
+                + " the rollback is paused, 12 if it fails.")
+                .value("--to", "REVISION", "Revision to roll back to, as listed by 'service history'.")
                 .flag("--plan", RolloutPlan.HELP)
-                .flag("-d", "--detach", "Do not wait until the service is as asked.")
+                .flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
 
@@ -49,7 +50,7 @@ final class ServiceRollback implements Command {
                         RollbackServiceResponse.getDefaultInstance());
         invocation.out().append(service).append('\n');
         if (response.getUnchanged()) {
-            invocation.out().append("revision " + response.getRevision() + " runs already, nothing was changed\n");
+            invocation.out().append("revision " + response.getRevision() + " is already running, nothing was changed\n");
             return ExitCode.OK;
         }
         return ChangeFollower.follow(invocation, service, response.getId(), response.getIndex(),

@@ -43,7 +43,7 @@ final class ServiceScale implements Command {
         return FlagSpecs
                 .command("[OPTIONS] SERVICE=REPLICAS [SERVICE=REPLICAS...]",
                         "Change the number of tasks of one or more services.")
-                .flag("-d", "--detach", "Do not wait until the services are as asked.")
+                .flag("-d", "--detach", "Do not wait for the services to converge.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
 

@@ -38,17 +38,17 @@ final class SpecFlags {
 
     /** Docker's flags that apply only to Windows containers. */
     private static final List<UnsupportedFlag> UNSUPPORTED_FLAGS = List.of(
-            new UnsupportedFlag("--isolation", true, List.of("", "default"), "it is for containers of Windows"),
-            new UnsupportedFlag("--credential-spec", true, List.of(""), "it is for containers of Windows"));
+            new UnsupportedFlag("--isolation", true, List.of("", "default"), "it applies to Windows containers only"),
+            new UnsupportedFlag("--credential-spec", true, List.of(""), "it applies to Windows containers only"));
 
     static FlagSpecs declare(FlagSpecs specs) {
         UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
-        specs.value("--replicas", "COUNT", "Number of tasks; of a job how often it is to get done. Default 1.")
-                .value("--max-concurrent", "COUNT", "Tasks of a job that run at a time; 0 = all (default).")
+        specs.value("--replicas", "COUNT", "Number of tasks; for a job, the number of completions. Default 1.")
+                .value("--max-concurrent", "COUNT", "Number of job tasks to run concurrently; 0 = all (default).")
                 .group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
-                        "Most tasks that updates, rollbacks and drains together take out of service; none = as many as the"
-                                + " parallelism (default).");
+                        "Maximum number of tasks that updates, rollbacks and drains together take out of service;"
+                + " none = as many as the parallelism (default).");
         PolicyFlags.UPDATE.declare(specs);
         PolicyFlags.ROLLBACK.declare(specs);
         SpecTable.FIELDS.forEach(flag -> flag.declare(specs.group(SpecTable.group(flag.path()))));
@@ -57,7 +57,7 @@ final class SpecFlags {
         HealthFlags.declare(specs.group("Health"));
         CapabilityFlags.declare(specs.group("Container"));
         LogFlags.declare(specs);
-        return specs.group("").flag("-d", "--detach", "Do not wait until the service is as asked.")
+        return specs.group("").flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.");
     }
 
@@ -88,7 +88,7 @@ final class SpecFlags {
         }
         if ((spec.hasReplicatedJob() || spec.hasGlobalJob()) && "any".equals(flags.value("--restart-condition"))) {
             throw new CliUsageException(
-                    "restart-condition any can't be used with jobs, which end with their work: use on-failure or none");
+                    "restart-condition any can't be used with jobs, which run to completion: use on-failure or none");
         }
         PolicyFlags.UPDATE.apply(flags, spec);
         PolicyFlags.ROLLBACK.apply(flags, spec);

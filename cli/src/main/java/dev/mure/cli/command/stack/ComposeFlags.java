@@ -31,10 +31,10 @@ final class ComposeFlags {
     static FlagSpecs declare(FlagSpecs specs) {
         return specs
                 .list("-c", "--compose-file", "FILE",
-                        "A compose file, or - for the standard input; later ones are laid over"
-                                + " earlier ones. Default: compose.yml or docker-compose.yml in this directory.")
-                .list("--env-file", "FILE", "Variables for the files, in place of the .env beside the first one.")
-                .list("--profile", "NAME", "Also the services of that profile. May be repeated.");
+                        "A compose file, or - for standard input; later files override earlier ones. Default:"
+                + " compose.yml or docker-compose.yml in this directory.")
+                .list("--env-file", "FILE", "File of variables to use instead of the .env next to the first compose file.")
+                .list("--profile", "NAME", "Include the services of this profile. May be repeated.");
     }
 
     /**
@@ -77,6 +77,6 @@ final class ComposeFlags {
                     .toList();
         }
         return List.of(DEFAULT_FILES.stream().filter(file -> new File(file).exists()).findFirst()
-                .orElseThrow(() -> new CliUsageException("no compose.yml in this directory: name a file with -c")));
+                .orElseThrow(() -> new CliUsageException("no compose.yml in this directory: specify a file with -c")));
     }
 }

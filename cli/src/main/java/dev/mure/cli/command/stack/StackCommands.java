@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class StackCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Deploy an application from compose files, look at it, take it back and remove it.";
+        return "Manage stacks: applications deployed from compose files.";
     }
 
     @Override

@@ -12,8 +12,8 @@ final class StackConfig implements Command {
     @Override
     public CommandSpec spec() {
         return ComposeFlags.declare(FlagSpecs.command("[OPTIONS]",
-                "Check compose files and print them as one, with their variables filled in. Needs no cluster."))
-                .flag("--skip-interpolation", "Leave variables as they are.")
+                "Validate compose files and print them merged and interpolated. Needs no cluster."))
+                .flag("--skip-interpolation", "Do not interpolate variables.")
                 .build();
     }
 

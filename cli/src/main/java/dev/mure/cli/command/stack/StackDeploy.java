@@ -54,14 +54,14 @@ final class StackDeploy implements Command {
 
     @Override
     public CommandSpec spec() {
-        FlagSpecs specs = FlagSpecs.command("[OPTIONS] STACK", "Deploy an application from compose files, as one.", "",
-                "Each service is changed when those that it depends on are good. If one fails, all go back, and the command ends with 11."
-                        + " STACK may be left out where the file has a name.")
+        FlagSpecs specs = FlagSpecs.command("[OPTIONS] STACK", "Deploy an application from compose files as a single unit.", "",
+                "Each service is updated once its dependencies are healthy. If one fails, all are rolled back and"
+                + " the command exits with 11. STACK is optional if the file has a name.")
                 .aliases("up")
-                .flag("--plan", "Change nothing: say what is new, changed, unchanged and gone, and why.")
-                .flag("--prune", "Remove services that are in no file any more. Those of inactive profiles stay.")
+                .flag("--plan", "Dry run: show what is new, changed, unchanged and gone, and why.")
+                .flag("--prune", "Remove services that are no longer in any file. Services of inactive profiles are kept.")
                 .value(RESOLVE_IMAGE, "WHEN",
-                        "Look up in the registry what tags mean: always (default), changed or never.");
+                        "Query the registry to resolve image digests: always (default), changed or never.");
         return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(specs)))
                 .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
                 .build();
@@ -130,7 +130,7 @@ final class StackDeploy implements Command {
         for (StackChange change : response.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
                 invocation.out().append(StackText.describeAction(change))
-                        .append(StackText.remark(change, ", which is in no file: --prune removes it")).append('\n');
+                        .append(StackText.remark(change, ", which is not in any file: --prune removes it")).append('\n');
             }
         }
         String name = application.stack().getName();

@@ -17,7 +17,7 @@ final class StackExport implements Command {
     public CommandSpec spec() {
         return StaleReads.declare(FlagSpecs.command("[OPTIONS] STACK",
                 "Print a running stack as a compose file that changes nothing when it is deployed.", "",
-                "What was changed by hand is in it, and the content of configs. Secrets are only named.")).build();
+                "Includes manual changes and the content of configs. Secrets are referenced by name only.")).build();
     }
 
     @Override

@@ -41,8 +41,8 @@ final class StackFollower {
     }
 
     static FlagSpecs declare(FlagSpecs specs) {
-        return specs.flag("-d", "--detach", "Don't wait until it is done.")
-                .flag("-q", "--quiet", "Wait without showing how it goes.");
+        return specs.flag("-d", "--detach", "Do not wait for the stack to converge.")
+                .flag("-q", "--quiet", "Print no progress.");
     }
 
     /**
@@ -93,8 +93,8 @@ final class StackFollower {
         while (true) {
             StackView stack = poll();
             if (stack.getRolloutIndex() != rolloutIndex) {
-                throw new CommandException(ExitCode.FAILURE, "stack " + name + " was changed again meanwhile by "
-                        + stack.getAuthor() + ": 'mure stack ls' shows what becomes of it");
+                throw new CommandException(ExitCode.FAILURE, "stack " + name + " was changed concurrently by "
+                        + stack.getAuthor() + ": 'mure stack ls' shows its status");
             }
             show(stack);
             if (stack.getState() != RolloutState.ROLLOUT_STATE_UPDATING
@@ -134,15 +134,15 @@ final class StackFollower {
     private ExitCode reportOutcome(StackView stack, boolean isRollback) {
         return switch (stack.getState()) {
             case ROLLOUT_STATE_PAUSED -> reportFailure(stack,
-                    "waits for " + stack.getMessage() + "; it goes on after 'mure rollout promote "
-                            + stack.getMessage().split(":", 2)[0] + "', and back with 'mure stack rollback " + name
+                    "waits for " + stack.getMessage() + "; continue with 'mure rollout promote "
+                            + stack.getMessage().split(":", 2)[0] + "', or roll back with 'mure stack rollback " + name
                             + "'",
                     ExitCode.PAUSED);
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> reportFailure(stack, "could not go back whole: " + stack.getMessage()
-                    + "; 'mure stack rollback " + name + "' tries again", ExitCode.ROLLBACK_FAILED);
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> reportFailure(stack, "could not be rolled back completely: " + stack.getMessage()
+                    + "; 'mure stack rollback " + name + "' retries", ExitCode.ROLLBACK_FAILED);
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> isRollback
-                    ? reportSuccess("taken back")
-                    : reportFailure(stack, "was taken back: " + stack.getMessage(), ExitCode.ROLLED_BACK);
+                    ? reportSuccess("rolled back")
+                    : reportFailure(stack, "was rolled back: " + stack.getMessage(), ExitCode.ROLLED_BACK);
             default -> reportSuccess("deployed");
         };
     }

@@ -32,7 +32,7 @@ final class StackRemove implements Command {
                                 .build(), RemoveStackResponse.getDefaultInstance());
                 for (StackChange change : removed.getChangesList()) {
                     invocation.out().append(StackText.describeAction(change))
-                            .append(change.getEffect() == StackChange.Effect.LEFT ? ": others use it\n" : "\n");
+                            .append(change.getEffect() == StackChange.Effect.LEFT ? ": still in use\n" : "\n");
                 }
             } catch (ControlException e) {
                 if (e.code() != Code.NOT_FOUND) {

@@ -13,9 +13,9 @@ final class StackRollback implements Command {
     @Override
     public CommandSpec spec() {
         return StackFollower.declare(FlagSpecs.command("[OPTIONS] STACK",
-                "Take the last deployment of a stack back: all of its services, at once.", "",
-                "New services are removed, removed ones come back. Named volumes stay, and so does what jobs did."
-                        + " A running job is waited for."))
+                "Roll back the last deployment of a stack, all services in parallel.", "",
+                "New services are removed, and removed services are restored. Named volumes and the effects of jobs"
+                + " are kept. Waits for running jobs to finish."))
                 .build();
     }
 

@@ -20,9 +20,9 @@ final class StackText {
         return switch (stack.getState()) {
             case ROLLOUT_STATE_UPDATING -> "updating";
             case ROLLOUT_STATE_PAUSED -> "paused" + reason;
-            case ROLLOUT_STATE_ROLLBACK_STARTED -> "going back" + reason;
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "could not go back whole" + reason;
-            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "taken back" + reason;
+            case ROLLOUT_STATE_ROLLBACK_STARTED -> "rolling back" + reason;
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "could not be rolled back completely" + reason;
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "rolled back" + reason;
             case ROLLOUT_STATE_COMPLETED, ROLLOUT_STATE_UNSPECIFIED, UNRECOGNIZED -> "";
         };
     }
@@ -34,7 +34,7 @@ final class StackText {
                 service.getDesiredTasks() == 0 ? "" : service.getGoodTasks() + "/" + service.getDesiredTasks() + "  ";
         return tasks + switch (service.getProgress()) {
             case WAITING -> (service.getGoes() ? "to be removed, " : "") + (message.isEmpty() ? "next" : message);
-            case UNDER_WAY -> service.getGoes() ? "being removed" : message.isEmpty() ? "under way" : message;
+            case UNDER_WAY -> service.getGoes() ? "being removed" : message.isEmpty() ? "in progress" : message;
             case FAILED -> "failed";
             case DONE, UNRECOGNIZED -> "done";
         };

@@ -45,7 +45,7 @@ final class CertificateRenewal {
             X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, credentials.certificate()).getFirst());
             Path file = docker.map(DockerCertDirectory::certificate).orElse(path).toRealPath();
             if (!Files.isWritable(DurableFile.directoryOf(file))) {
-                throw new IOException("this user may not write in " + DurableFile.directoryOf(file));
+                throw new IOException("this user has no permission to write to " + DurableFile.directoryOf(file));
             }
             byte[] renewed = invocation.clientWithCredentials(credentials, path.toString())
                     .call(RenewClientCertificateRequest.newBuilder()
@@ -61,14 +61,14 @@ final class CertificateRenewal {
             }
             if (!invocation.flags().isSet("--quiet")) {
                 invocation.out().append(path + (extended ? " was renewed" : " needs no renewal yet")
-                        + ": it is good until " + expiry + '\n');
+                        + ": it is valid until " + expiry + '\n');
             }
             return ExitCode.OK;
         } catch (IOException e) {
             throw new CommandException(ExitCode.FAILURE, "can't renew " + path + ": " + PrivateFile.reason(e));
         } catch (CertificateException | IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE,
-                    "can't renew " + path + ": " + e.getMessage() + "; name what --output or --docker wrote");
+                    "can't renew " + path + ": " + e.getMessage() + "; specify a path written by --output or --docker");
         }
     }
 

@@ -43,10 +43,9 @@ record DockerCertDirectory(Path path) {
             }
         } catch (FileAlreadyExistsException e) {
             throw new CommandException(ExitCode.FAILURE,
-                    path + " has files of another certificate or is none: name a new"
-                            + " directory");
+                    path + " contains another certificate's files or is not a directory: specify a new directory");
         } catch (IOException e) {
-            throw new CommandException(ExitCode.FAILURE, "can't make " + path + ": " + PrivateFile.reason(e));
+            throw new CommandException(ExitCode.FAILURE, "can't create " + path + ": " + PrivateFile.reason(e));
         }
     }
 
@@ -76,7 +75,7 @@ record DockerCertDirectory(Path path) {
 
                     export DOCKER_HOST=tcp://%s DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=%s
 
-                Or for good:
+                Or permanently:
 
                     docker context create mure --docker %s
                     docker context use mure

@@ -13,11 +13,11 @@ final class NodeFlags {
     static FlagSpecs declare(FlagSpecs specs) {
         return specs
                 .value("--advertise-addr", "HOST",
-                        "Host name or address at which the others reach this machine. Default: its one"
-                                + " address, or the one from which it reaches the manager that it joins.")
+                        "Host name or address at which other nodes reach this machine. Default: its only address,"
+                + " or the one it uses to reach the manager that it joins.")
                 .value("--name", "NAME", "Name of the node. Default: the host name.")
                 .value("--runtime", "docker|process",
-                        "What runs the tasks: a Docker Engine, or plain processes without isolation. Default: docker.");
+                        "Runtime for tasks: a Docker Engine, or plain processes without isolation. Default: docker.");
     }
 
     static List<String> managerOptions(Flags flags) {

@@ -75,8 +75,8 @@ final class NodeServices {
     void requireUnjoined() {
         if (!areInstalled()) {
             throw failure(
-                    "the services of Mure are not installed here: install its package, or start 'mure manager' and 'mure"
-                            + " agent' yourself, as 'mure manager --help' says");
+                    "Mure's systemd services are not installed here: install the package, or start 'mure manager'"
+                + " and 'mure agent' yourself; see 'mure manager --help'");
         }
         if (!Files.isWritable(root.resolve("etc"))) {
             throw failure("only root can make this machine a node: run it with sudo");
@@ -107,7 +107,7 @@ final class NodeServices {
                 if (!token.isEmpty()) {
                     Path file = firstStartDir.resolve("token");
                     PrivateFile.write(file, token + "\n");
-                    requireSuccess(runner.run("chown", "mure", file.toString()), "the join token can't be handed over");
+                    requireSuccess(runner.run("chown", "mure", file.toString()), "can't give the user mure access to the join token");
                     tokenOption = " --token-file /" + FIRST_START_DIR + "/token";
                 }
                 PrivateFile.write(firstStartDir.resolve("manager.env"),
@@ -124,7 +124,7 @@ final class NodeServices {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandException(ExitCode.INTERRUPTED,
-                    "interrupted: 'mure swarm leave --force' undoes what was begun");
+                    "interrupted: 'mure swarm leave --force' undoes the partial setup");
         }
     }
 

@@ -38,8 +38,8 @@ final class RootRotationText {
 
     /** Returns a one-line summary of a rotation in progress. */
     static String summary(RootView root) {
-        return "a new root takes the place of the old one: " + root.getNodesDone() + " of " + root.getNodes()
-                + " nodes have certificates of it"
+        return "root rotation in progress: " + root.getNodesDone() + " of " + root.getNodes()
+                + " nodes have new certificates"
                 + (root.getAwaitedCount() == 0 ? "" : ", waiting for " + awaitedNodes(root));
     }
 
@@ -56,7 +56,7 @@ final class RootRotationText {
             text.append(" and ").append(others).append(" more");
         }
         if (anyDown) {
-            text.append("; for those that are down ")
+            text.append("; waiting for down nodes for ")
                     .append(GoDuration
                             .format(Duration.ofMinutes(DockerText.of(root.getAbsentGraceLeft()).toMinutes() + 1)))
                     .append(" at most");

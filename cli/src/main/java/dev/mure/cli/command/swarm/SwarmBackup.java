@@ -47,14 +47,15 @@ final class SwarmBackup implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] FILE", "Save the whole state of the cluster in a file.", "",
-                "The managers go on meanwhile, and any of them can give it. FILE is there as a whole or not at all, and only its owner"
-                        + " may read it: it holds the private key of the cluster's certificate authority and the join tokens.")
-                .value("--passphrase-file", "FILE", "Seal the backup with the passphrase in a file.")
-                .flag("--passphrase", "Seal the backup with a passphrase that is asked for.")
-                .flag("-f", "--force", "Replace FILE if it is there.")
-                .footer("", "'mure manager restore --check FILE' says what is in a backup and whether it is whole,",
-                        "'mure manager restore FILE' makes the first manager of a cluster out of it.")
+        return FlagSpecs.command("[OPTIONS] FILE", "Back up the cluster state to a file.", "",
+                "The managers keep running, and any of them can serve the backup. FILE is written atomically and is"
+                + " readable only by its owner: it contains the private key of the cluster's certificate"
+                + " authority and the join tokens.")
+                .value("--passphrase-file", "FILE", "Encrypt the backup with the passphrase in a file.")
+                .flag("--passphrase", "Prompt for a passphrase and encrypt the backup with it.")
+                .flag("-f", "--force", "Overwrite FILE if it exists.")
+                .footer("", "'mure manager restore --check FILE' verifies a backup and shows its contents;",
+                        "'mure manager restore FILE' restores it as the first manager of a cluster.")
                 .build();
     }
 
@@ -70,8 +71,8 @@ final class SwarmBackup implements Command {
         invocation.out().flush();
         if (passphrase.isEmpty()) {
             invocation.err()
-                    .append("mure: " + file + " holds the private key of the cluster and its join tokens in clear:"
-                            + " keep it like a key, or seal it with --passphrase-file\n");
+                    .append("mure: " + file + " contains the cluster's private key and join tokens unencrypted: protect it like a"
+                + " key, or encrypt it with --passphrase-file\n");
         }
         return ExitCode.OK;
     }
@@ -84,10 +85,10 @@ final class SwarmBackup implements Command {
             throw new CliUsageException("FILE can't be \"" + argument + "\"");
         }
         if (file.getFileName() == null || Files.isDirectory(file)) {
-            throw new CommandException(ExitCode.FAILURE, file + " is a directory: name a file");
+            throw new CommandException(ExitCode.FAILURE, file + " is a directory: specify a file");
         }
         if (Files.exists(file) && !force) {
-            throw new CommandException(ExitCode.FAILURE, file + " is there already: --force replaces it");
+            throw new CommandException(ExitCode.FAILURE, file + " already exists: --force overwrites it");
         }
         return file;
     }
@@ -96,7 +97,7 @@ final class SwarmBackup implements Command {
         String passphraseFile = flags.value("--passphrase-file");
         boolean interactive = flags.isSet("--passphrase");
         if (passphraseFile != null && interactive) {
-            throw new CliUsageException("--passphrase asks for what --passphrase-file names: give one of them");
+            throw new CliUsageException("--passphrase and --passphrase-file can't be used together");
         }
         try {
             if (passphraseFile != null) {
@@ -120,7 +121,7 @@ final class SwarmBackup implements Command {
                 }
                 if (deadline.isExpired()) {
                     throw new CommandException(ExitCode.UNREACHABLE, "no manager at " + invocation.client().addresses()
-                            + " gave the whole state within " + RETRY_TIMEOUT.toSeconds() + " seconds: "
+                            + " sent the complete state within " + RETRY_TIMEOUT.toSeconds() + " seconds: "
                             + e.getMessage());
                 }
                 time.sleep(RETRY_DELAY);

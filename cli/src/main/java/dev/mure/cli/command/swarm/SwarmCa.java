@@ -32,18 +32,19 @@ final class SwarmCa implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS]", "Print the root certificate of the cluster, or replace it.", "",
-                "With --rotate all nodes get certificates of a new root, then the old one is trusted no more. Join tokens and"
-                        + " client certificates are worth nothing after that: hand out new ones.")
-                .flag("--rotate", "Replace the root certificate.")
-                .value("--ca-cert", "FILE", "A root certificate of your own (PEM) to go on with.")
+        return FlagSpecs.command("[OPTIONS]", "Print or rotate the cluster's root certificate.", "",
+                "With --rotate, all nodes get certificates from a new root, and the old root is then no longer"
+                + " trusted. Existing join tokens and client certificates become invalid: distribute new"
+                + " ones.")
+                .flag("--rotate", "Rotate the root certificate.")
+                .value("--ca-cert", "FILE", "Your own root certificate (PEM) to rotate to.")
                 .value("--ca-key", "FILE", "Its private key (PEM).")
                 .value("--cert-expiry", "DURATION",
-                        "How long the next certificates of nodes are good, 1h to 2160h (default 2160h).")
+                        "Validity period of new node certificates, 1h to 2160h (default 2160h).")
                 .value("--wait-for-down", "DURATION",
-                        "How long nodes that are down are waited for (default 1h). They need a join token after that.")
-                .flag("-d", "--detach", "Don't wait until the old root is gone.")
-                .flag("-q", "--quiet", "Wait without showing how it goes.")
+                        "How long to wait for nodes that are down (default 1h). They need a join token after that.")
+                .flag("-d", "--detach", "Do not wait for the rotation to complete.")
+                .flag("-q", "--quiet", "Print no progress.")
                 .build();
     }
 
@@ -54,7 +55,7 @@ final class SwarmCa implements Command {
         if (!flags.isSet("--rotate")) {
             for (String flag : ROTATION_FLAGS) {
                 if (flags.has(flag)) {
-                    throw new CliUsageException(flag + " is for --rotate only");
+                    throw new CliUsageException(flag + " requires --rotate");
                 }
             }
             print(invocation, invocation.client()
@@ -75,8 +76,8 @@ final class SwarmCa implements Command {
         }
         if (root.isEmpty() || invocation.usesClientCertificate()) {
             invocation.err()
-                    .append("mure: the old root is gone, and the client certificate of this command with it: have"
-                            + " another one made with 'mure swarm client-certificate' on a manager\n");
+                    .append("mure: the root was rotated, so this command's client certificate is no longer valid:"
+                + " create a new one with 'mure swarm client-certificate' on a manager\n");
         }
         return ExitCode.OK;
     }
@@ -88,7 +89,7 @@ final class SwarmCa implements Command {
             request.setAbsentGrace(DockerText.of(flags.duration("--wait-for-down")));
         }
         if (flags.has("--ca-cert") != flags.has("--ca-key")) {
-            throw new CliUsageException("--ca-cert and --ca-key belong together");
+            throw new CliUsageException("--ca-cert and --ca-key must be used together");
         }
         if (flags.has("--ca-cert")) {
             request.setRootCertificate(

@@ -44,21 +44,24 @@ final class SwarmClientCertificate implements Command {
     @Override
     public CommandSpec spec() {
         return FormatFlags.declareForTables(FlagSpecs
-                .command("[OPTIONS] NAME", "Give somebody a client certificate for other machines.", "",
-                        "Prints key, certificate and the cluster's CA as one file, for 'mure context create --cert'. Whoever has"
-                                + " it may do what its role says, until it expires or is revoked: keep it like a password."),
-                "With --list print only ids, with --renew only errors.")
+                .command("[OPTIONS] NAME", "Issue a client certificate for remote access.", "",
+                        "Prints key, certificate and the cluster's CA as one file, for 'mure context create"
+                + " --cert'. Anyone who has it gets the permissions of its role until it expires or is"
+                + " revoked: protect it like a password."),
+                "With --list print only IDs, with --renew only errors.")
                 .value("--role", "ROLE",
-                        "admin (everything) or read-only (look at everything but secrets). Default: read-only.")
-                .value("--valid", "DURATION", "How long it is good, 1h to 9600h (default 720h).")
-                .flag("--renewable", "For a program: who has it may renew it, until it is revoked.")
-                .value("-o", "--output", "FILE", "Write to a new file that only you may read, and not to the screen.")
+                        "admin (full access) or read-only (view everything except secrets). Default: read-only.")
+                .value("--valid", "DURATION", "Validity period, 1h to 9600h (default 720h).")
+                .flag("--renewable", "For automation: the holder may renew the certificate until it is revoked.")
+                .value("-o", "--output", "FILE", "Write to a new file that only you can read, instead of standard output.")
                 .value("--docker", "DIR",
-                        "Write ca.pem, cert.pem and key.pem for Docker's client to a new directory, and print what to type next.")
-                .flag("--list", "List the certificates that may still be good.")
+                        "Write ca.pem, cert.pem and key.pem for Docker's client to a new directory, and print the"
+                + " commands to use them.")
+                .flag("--list", "List the certificates that may still be valid.")
                 .value("--renew", "FILE|DIR",
-                        "Renew what --output or --docker wrote, once a third of its time is over. For a timer.")
-                .value("--revoke", "ID", "Make a certificate useless.")
+                        "Renew a certificate written by --output or --docker, once a third of its lifetime has"
+                + " passed. Suitable for a timer.")
+                .value("--revoke", "ID", "Revoke a certificate.")
                 .build();
     }
 
@@ -70,7 +73,7 @@ final class SwarmClientCertificate implements Command {
             flags.requireNoArguments();
             for (String other : List.of("--role", "--valid", "--output", "--docker", "--list", "--revoke")) {
                 if (flags.has(other)) {
-                    throw new CliUsageException("--renew keeps a certificate as and where it is: leave out " + other);
+                    throw new CliUsageException("--renew keeps a certificate's settings and location: omit " + other);
                 }
             }
             return CertificateRenewal.run(invocation, Path.of(renewPath));
@@ -139,22 +142,22 @@ final class SwarmClientCertificate implements Command {
             action.run();
         } catch (IOException e) {
             throw new CommandException(ExitCode.FAILURE, "can't write " + destination + ": " + PrivateFile.reason(e)
-                    + "; the certificate was given all the same, see 'mure swarm client-certificate --list'");
+                    + "; the certificate was issued anyway, see 'mure swarm client-certificate --list'");
         }
     }
 
     /** Returns the HOST:PORT at which the Docker CLI reaches the manager that this command is connected to. */
     private static String dockerApiAddress(Invocation invocation) {
         if (invocation.flags().has("--output")) {
-            throw new CliUsageException("--docker and --output write the same in two forms: give one of them");
+            throw new CliUsageException("--docker and --output can't be used together");
         }
         String address = invocation.client()
                 .call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
                         GetSwarmStatusResponse.getDefaultInstance())
                 .getHttpAddress();
         if (address.isEmpty()) {
-            throw new CommandException(ExitCode.FAILURE, "this manager serves no other machines: start it with"
-                    + " --http-port 7372, or name one that does with --host");
+            throw new CommandException(ExitCode.FAILURE, "this manager does not accept remote clients: start it with --http-port 7372, or"
+                + " specify one that does with --host");
         }
         return address;
     }

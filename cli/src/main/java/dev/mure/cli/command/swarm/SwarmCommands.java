@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class SwarmCommands implements CommandGroup {
     @Override
     public String description() {
-        return "See to the managers, and to who may join.";
+        return "Manage the swarm: managers, join tokens, certificates and backups.";
     }
 
     @Override

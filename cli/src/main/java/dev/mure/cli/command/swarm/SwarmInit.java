@@ -28,7 +28,7 @@ final class SwarmInit implements Command {
     public CommandSpec spec() {
         return NodeFlags.declare(FlagSpecs.command("[OPTIONS]", "Make this machine the first manager of a new swarm.",
                 "",
-                "Starts the services of the installed package, a manager and an agent, now and whenever the machine starts."))
+                "Starts the services of the installed package, a manager and an agent, now and at every boot."))
                 .flag("--autolock",
                         "Managers must be unlocked after each start, with a key that 'mure swarm unlock-key' prints.")
                 .build();
@@ -40,8 +40,8 @@ final class SwarmInit implements Command {
         flags.requireNoArguments();
         if (!invocation.targetsLocalManager()) {
             throw new CliUsageException(
-                    "'swarm init' is about this machine, and --host, MURE_HOST or a context names another manager:"
-                            + " leave that out");
+                    "'swarm init' applies to this machine, but --host, MURE_HOST or a context selects another"
+                + " manager: remove that setting");
         }
         services.requireUnjoined();
         List<String> firstStartOptions = new ArrayList<>(List.of("--init"));

@@ -29,11 +29,11 @@ final class SwarmJoin implements Command {
     @Override
     public CommandSpec spec() {
         return NodeFlags.declare(FlagSpecs.command("[OPTIONS] HOST[:PORT]",
-                "Make this machine a node of the swarm of that manager.", "",
-                "As a worker or a manager, as the token says. Starts the services of the installed package, now and whenever the"
-                        + " machine starts."))
+                "Join this machine to the swarm of the given manager.", "",
+                "The token determines whether it joins as a worker or a manager. Starts the services of the"
+                + " installed package, now and at every boot."))
                 .value("--token", "TOKEN", "Join token: 'mure swarm join-token worker|manager' prints it on a manager.")
-                .value("--token-file", "FILE", "File that holds it: other users see a command line.")
+                .value("--token-file", "FILE", "Read the token from a file, because other users can see command lines.")
                 .build();
     }
 

@@ -30,10 +30,11 @@ final class SwarmJoinToken implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs
-                .command("[OPTIONS] (worker|manager)", "Print how a machine joins, with the token that it needs.", "",
-                        "Whoever has the token can join, until it is rotated. Machines that joined stay.")
+                .command("[OPTIONS] (worker|manager)", "Print the join command and its token.", "",
+                        "Anyone with the token can join until it is rotated. Rotation does not affect existing"
+                + " nodes.")
                 .flag("-q", "--quiet", "Print the token only.")
-                .flag("--rotate", "Make the token useless and print a new one.").build();
+                .flag("--rotate", "Invalidate the token and print a new one.").build();
     }
 
     @Override

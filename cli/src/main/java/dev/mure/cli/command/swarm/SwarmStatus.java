@@ -23,9 +23,9 @@ import picocli.CommandLine.Model.CommandSpec;
 final class SwarmStatus implements Command {
     @Override
     public CommandSpec spec() {
-        return FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "Show how the managers are.", "",
-                "Answered by the leader; without one by the manager that is asked, as far as it can see."),
-                "Print only the managers' names.").build();
+        return FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "Show the status of the managers.", "",
+                "Reported by the leader or, if there is none, by the contacted manager from its local view."),
+                "Print only manager names.").build();
     }
 
     @Override
@@ -54,7 +54,7 @@ final class SwarmStatus implements Command {
         text.append("Quorum:  ").append(quorum(status)).append('\n');
         if (status.hasCertificateLifetime()) {
             text.append("Expiry:  ").append(GoDuration.format(DockerText.of(status.getCertificateLifetime())))
-                    .append(" for certificates of nodes\n");
+                    .append(" for node certificates\n");
         }
         if (status.getFeatureLevel() > 0) {
             text.append("Level:   ").append(level(status)).append('\n');
@@ -88,7 +88,7 @@ final class SwarmStatus implements Command {
         int margin = status.getOnline() - status.getNeeded();
         String verdict = margin < 0
                 ? "lost: " + -margin + " more must be online"
-                : margin == 0 ? "none more may fail" : margin + " more may fail";
+                : margin == 0 ? "no more may fail" : margin + " more may fail";
         return status.getOnline() + " of " + voters + " managers online, " + status.getNeeded() + " needed: " + verdict;
     }
 
@@ -108,7 +108,7 @@ final class SwarmStatus implements Command {
             }
         }
         return status.getFeatureLevel() + ", " + newest + (older.isEmpty()
-                ? " as soon as something new is used"
+                ? " as soon as a new feature is used"
                 : " is possible when " + String.join(", ", older) + (older.size() == 1 ? " has" : " have")
                         + " a newer version");
     }

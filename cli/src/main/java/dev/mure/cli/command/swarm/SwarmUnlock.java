@@ -23,7 +23,7 @@ final class SwarmUnlock implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("", "Unlock the manager that is asked.", "",
+        return FlagSpecs.command("", "Unlock a locked manager.", "",
                 "The key is read from the terminal or from standard input; 'mure swarm unlock-key' prints it on a manager that is"
                         + " not locked.")
                 .build();

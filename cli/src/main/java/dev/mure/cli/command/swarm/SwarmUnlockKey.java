@@ -18,9 +18,10 @@ final class SwarmUnlockKey implements Command {
     public CommandSpec spec() {
         return FlagSpecs
                 .command("[OPTIONS]", "Print the key that unlocks managers after a start.", "",
-                        "There is one while autolock is on. A manager that does not run while the key is rotated needs the old one.")
+                        "The key exists only while autolock is on. A manager that is down during a rotation needs"
+                + " the old key.")
                 .flag("-q", "--quiet", "Print the key only.")
-                .flag("--rotate", "Make a new key, and a new key for what the managers store.").build();
+                .flag("--rotate", "Rotate the unlock key and the key that encrypts the managers' data.").build();
     }
 
     @Override

@@ -26,14 +26,14 @@ final class SwarmUpdate implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs
-                .command("[OPTIONS]", "Change how the managers work.")
+                .command("[OPTIONS]", "Update the swarm's settings.")
                 .flag("--autolock",
                         "Whether managers must be unlocked after each start: --autolock=true or --autolock=false.")
                 .value("--cert-expiry", "DURATION",
-                        "How long the next certificates of nodes are good, 1h to 2160h (default 2160h).")
-                .flag("--rotate-data-key", "Encrypt what the managers store with a new key from here on.")
+                        "Validity period of new node certificates, 1h to 2160h (default 2160h).")
+                .flag("--rotate-data-key", "Encrypt the managers' data with a new key from now on.")
                 .value(HISTORY_LIMIT_FLAG, "N",
-                        "How many tasks of each slot are kept, with their logs, 0 to 1000 (default 5).")
+                        "Number of tasks retained per slot, with their logs, 0 to 1000 (default 5).")
                 .build();
     }
 

@@ -32,8 +32,8 @@ public final class TaskList {
     /** Declares the flags of a task list. */
     public static FlagSpecs declare(FlagSpecs specs) {
         return StaleReads.declare(FormatFlags.declareForLists(specs, "desired-state, id, name, node"))
-                .flag("--no-resolve", "Print ids in place of names.")
-                .flag("--no-trunc", "Do not shorten ids, images and, on a terminal, errors.");
+                .flag("--no-resolve", "Do not map IDs to names.")
+                .flag("--no-trunc", "Do not truncate IDs, images and, on a terminal, errors.");
     }
 
     /** Builds the request from the {@code --filter} flags. */

@@ -74,7 +74,7 @@ final class ClusterWatch implements AutoCloseable {
                 throw e;
             }
             throw new IOException(e.getMessage(), new CommandException(ExitCode.FAILURE,
-                    "top: needs a newer version on the managers; 'mure service ls' and 'mure explain' tell the same"));
+                    "top: requires a newer manager version; use 'mure service ls' and 'mure explain' instead"));
         }
     }
 

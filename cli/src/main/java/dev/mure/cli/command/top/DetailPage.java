@@ -57,7 +57,7 @@ final class DetailPage {
                 .plus(GAP + TopText.replicaCount(service)));
         header.addAll(
                 StyledLine.wrap(DockerText.withoutDigest(service.getImage()) + ", revision " + service.getRevision()
-                        + (service.getStack().isEmpty() ? "" : ", of stack " + service.getStack()) + ". "
+                        + (service.getStack().isEmpty() ? "" : ", in stack " + service.getStack()) + ". "
                         + TopText.usageSummary(snapshot.usage()), Style.DIM, width));
         if (service.hasRollout()) {
             body.add(StyledLine.EMPTY);
@@ -73,7 +73,7 @@ final class DetailPage {
         header.add(StyledLine.of(node.getName() + GAP, Style.BOLD).plus(NodesPage.state(node)).plus(GAP)
                 .plus(TaskGlyphs.of(node.getCells(), MAX_CELLS)));
         header.addAll(StyledLine.wrap(
-                "Set aside: " + TopText.reservations(node) + ". " + TopText.usageSummary(snapshot.usage()), Style.DIM,
+                "Reserved: " + TopText.reservations(node) + ". " + TopText.usageSummary(snapshot.usage()), Style.DIM,
                 width));
         addExplanations(node.hasExplanation() ? List.of(node.getExplanation()) : List.of());
         addTasks();
@@ -105,7 +105,7 @@ final class DetailPage {
     private void addTasks() {
         body.add(StyledLine.EMPTY);
         if (snapshot.details().tasks().isEmpty()) {
-            body.add(StyledLine.of("Asking for its tasks …", Style.DIM));
+            body.add(StyledLine.of("Loading tasks …", Style.DIM));
             return;
         }
         ListTasksResponse response = snapshot.details().tasks().get();
@@ -129,7 +129,7 @@ final class DetailPage {
                     .plus(GAP + TaskGlyphs.label(task.getCell()), Style.DIM));
         }
         if (!response.getNextPageToken().isEmpty()) {
-            body.add(StyledLine.of("There are more: 'mure service ps' and 'mure node ps' list all.", Style.DIM));
+            body.add(StyledLine.of("More tasks exist: 'mure service ps' and 'mure node ps' list them all.", Style.DIM));
         }
     }
 

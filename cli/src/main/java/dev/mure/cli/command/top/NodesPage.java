@@ -43,7 +43,7 @@ final class NodesPage {
                 .fit(TopPage.MARGIN + nameWidth + STATE_WIDTH + MAX_CELLS)
                 .plus(StyledLine.of("TASKS", Style.DIM).alignRight(COUNT_WIDTH))
                 .plus(TopText.USAGE_HEADING)
-                .plus("  SET ASIDE", Style.DIM)));
+                .plus("  RESERVED", Style.DIM)));
         for (NodeSummary node : nodes) {
             blocks.add(new Block(Optional.of(RowSubject.of(node)), List.of(StyledLine.of(node.getName(), Style.BOLD)
                     .truncate(nameWidth - 2).fit(nameWidth)

@@ -33,8 +33,8 @@ final class OverviewPage {
     private static final int MIN_SUMMARY_WIDTH = 44;
     private static final String GAP = "  ";
     private static final List<Map.Entry<Group, String>> GROUPS = List.of(Map.entry(Group.GROUP_BROKEN, "Broken"),
-            Map.entry(Group.GROUP_WAITS, "Waits for you"), Map.entry(Group.GROUP_ROLLING_OUT, "Rolling out"),
-            Map.entry(Group.GROUP_RUNS, "Runs"));
+            Map.entry(Group.GROUP_WAITS, "Waiting for you"), Map.entry(Group.GROUP_ROLLING_OUT, "Rolling out"),
+            Map.entry(Group.GROUP_RUNS, "Running"));
 
     /**
      * A row of the list.
@@ -83,8 +83,8 @@ final class OverviewPage {
                 .forEach(service -> rows.add(row(service, Optional.ofNullable(usage.get(service.getId())), snapshot)));
         return new TopPage(header(snapshot, width), rows.isEmpty()
                 ? List.of(Block.of(StyledLine.EMPTY, StyledLine.of(filter.isEmpty()
-                        ? "'mure service create' or 'mure stack deploy' starts the first."
-                        : "No service or node has that in its name.", Style.DIM)))
+                        ? "'mure service create' or 'mure stack deploy' creates your first service."
+                        : "No matching service or node.", Style.DIM)))
                 : new OverviewPage(rows, width).blocks());
     }
 
@@ -130,7 +130,7 @@ final class OverviewPage {
         } else if (summary.isEmpty()) {
             summary = service.getRemoved()
                     ? "is being removed"
-                    : service.getJob() ? "is at work" : "starts " + TopText.shortImage(service);
+                    : service.getJob() ? "is running" : "is starting " + TopText.shortImage(service);
         }
         return new Row(RowSubject.of(service), service.getGroup(), service.getName(),
                 TaskGlyphs.of(service.getCells(), running ? MAX_RUNNING_CELLS : MAX_CELLS),

@@ -81,7 +81,7 @@ final class ScreenFrame {
                     .plus(hints("↑↓ move", "enter open", "esc all"));
         }
         return view.filter().isEmpty()
-                ? hints("↑↓ move", "enter open", "/ find", view.showsNodes() ? "n services" : "n nodes", "q quit")
+                ? hints("↑↓ move", "enter open", "/ search", view.showsNodes() ? "n services" : "n nodes", "q quit")
                 : StyledLine.of("/" + view.filter() + "  ", Style.BOLD)
                         .plus(hints("↑↓ move", "enter open", "esc all", "q quit"));
     }

@@ -19,11 +19,11 @@ final class TaskGlyphs {
             ToIntFunction<Cells> count) {}
 
     private static final List<Kind> KINDS = List.of(
-            new Kind(Cell.CELL_RUNS, "■", "█", Style.OK, "runs", Cells::getRuns),
+            new Kind(Cell.CELL_RUNS, "■", "█", Style.OK, "running", Cells::getRuns),
             new Kind(Cell.CELL_COMPLETED, "✓", "✓", Style.OK, "completed", Cells::getCompleted),
             new Kind(Cell.CELL_STARTING, "◧", "▄", Style.OK, "starting", Cells::getStarting),
-            new Kind(Cell.CELL_OLDER, "□", "░", Style.OUTDATED, "runs an older revision", Cells::getOlder),
-            new Kind(Cell.CELL_WAITING, "◌", "◌", Style.WARNING, "waits for a node", Cells::getWaiting),
+            new Kind(Cell.CELL_OLDER, "□", "░", Style.OUTDATED, "on an older revision", Cells::getOlder),
+            new Kind(Cell.CELL_WAITING, "◌", "◌", Style.WARNING, "waiting for a node", Cells::getWaiting),
             new Kind(Cell.CELL_FAILED, "✗", "✗", Style.ERROR, "failed", Cells::getFailed),
             new Kind(Cell.CELL_LOST, "▨", "▨", Style.DIM, "its node is down", Cells::getLost));
 

@@ -22,11 +22,12 @@ public final class TopCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS]", "Watch all services and nodes, and what their tasks use.", "",
-                "First comes what needs somebody. Arrows or j and k move, Enter opens a row for its explanation and"
-                        + " its tasks, Esc goes back, / finds, n shows the nodes, q quits. It changes nothing.",
-                "", "Without a terminal it prints the picture once. NO_COLOR turns colours off.")
-                .flag("--once", "Print the picture once, also on a terminal.")
+        return FlagSpecs.command("[OPTIONS]", "Monitor all services and nodes, and their resource usage.", "",
+                "Items that need attention come first. Arrows or j and k move, Enter opens a row for its"
+                + " explanation and its tasks, Esc goes back, / searches, n shows the nodes, q quits. The"
+                + " view is read-only.",
+                "", "Without a terminal, prints one snapshot. NO_COLOR turns colours off.")
+                .flag("--once", "Print one snapshot, even on a terminal.")
                 .build();
     }
 

@@ -88,12 +88,12 @@ record TopSnapshot(WatchedCluster cluster, Connection connection, Details detail
     /** Returns a warning if the data may be stale. */
     Optional<String> stalenessWarning() {
         if (connection.lostSince().filter(this::isPastWarningDelay).isPresent()) {
-            return Optional.of("The picture is " + GoDuration.format(age().truncatedTo(ChronoUnit.SECONDS)) + " old: "
-                    + (connection.reason().isEmpty() ? "no manager answers" : connection.reason()));
+            return Optional.of("This view is " + GoDuration.format(age().truncatedTo(ChronoUnit.SECONDS)) + " old: "
+                    + (connection.reason().isEmpty() ? "no manager is responding" : connection.reason()));
         }
         return connection.staleSince().filter(this::isPastWarningDelay).flatMap(_ -> cluster.staleness())
-                .map(staleness -> "The picture may be out of date: "
-                        + (staleness.getReason().isEmpty() ? "no manager leads" : staleness.getReason()));
+                .map(staleness -> "This view may be out of date: "
+                        + (staleness.getReason().isEmpty() ? "the cluster has no leader" : staleness.getReason()));
     }
 
     /** Returns the state clock, extrapolated from the last update. */

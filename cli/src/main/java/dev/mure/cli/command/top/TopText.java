@@ -36,7 +36,7 @@ final class TopText {
     /** Returns the headline, for example {@code 4 things are broken, 3 wait for you.} */
     static String heading(ClusterSummary cluster) {
         int waiting = cluster.getWaiting();
-        String waits = waiting == 1 ? " waits for you." : " wait for you.";
+        String waits = waiting == 1 ? " is waiting for you." : " are waiting for you.";
         if (cluster.getBroken() > 0) {
             return count(cluster.getBroken(), "thing") + (cluster.getBroken() == 1 ? " is broken" : " are broken")
                     + (waiting == 0 ? "." : ", " + waiting + waits);
@@ -45,20 +45,20 @@ final class TopText {
             return count(waiting, "thing") + waits;
         }
         if (cluster.getRollingOut() > 0) {
-            return count(cluster.getRollingOut(), "service") + (cluster.getRollingOut() == 1 ? " rolls" : " roll")
-                    + " out; nothing needs you.";
+            return count(cluster.getRollingOut(), "service") + (cluster.getRollingOut() == 1 ? " is" : " are")
+                    + " rolling out; no action needed.";
         }
         return switch (cluster.getServices()) {
-            case 0 -> "Nothing runs yet.";
-            case 1 -> "The one service runs.";
-            default -> "All " + cluster.getServices() + " services run.";
+            case 0 -> "No services yet.";
+            case 1 -> "1 service is running.";
+            default -> "All " + cluster.getServices() + " services are running.";
         };
     }
 
     /** Summarizes the tasks, for example {@code 36 of 42 tasks run, on 2 of 4 nodes.} */
     static String tasks(ClusterSummary cluster) {
         return cluster.getRunningTasks() + " of " + count(cluster.getDesiredTasks(), "task")
-                + (cluster.getDesiredTasks() == 1 ? " runs" : " run") + ", on " + cluster.getNodesWithTasks() + " of "
+                + " running, on " + cluster.getNodesWithTasks() + " of "
                 + count(cluster.getNodes(), "node") + '.';
     }
 
@@ -76,7 +76,7 @@ final class TopText {
             return without.isEmpty() ? "" : "Not measured: " + without + '.';
         }
         return "In use: " + memory(usage.getTotal().getMemoryBytes()) + ", " + cpu(usage.getTotal().getNanoCpus())
-                + " CPU" + (without.isEmpty() ? "" : ", without " + without) + '.';
+                + " CPU" + (without.isEmpty() ? "" : ", excluding " + without) + '.';
     }
 
     /** Returns the columns below {@link #USAGE_HEADING}. Unmeasured values are blank, not 0. */
@@ -128,7 +128,7 @@ final class TopText {
         RolloutSummary rollout = service.getRollout();
         boolean rollingBack = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
-        return (rollingBack ? "going back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot")
+        return (rollingBack ? "rolling back: " : "") + rollout.getDone() + " of " + count(rollout.getSlots(), "slot")
                 + " run "
                 + shortImage(service)
                 + (rollout.hasEstimate() ? ", " + formatEstimate(rollout.getEstimate().getSeconds()) + " left" : "");

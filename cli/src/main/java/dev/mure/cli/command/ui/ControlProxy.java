@@ -37,7 +37,7 @@ final class ControlProxy {
                         .findMethodByName(path.substring(PATH.length()))
                 : null;
         if (method == null || method.isClientStreaming()) {
-            throw new ControlException(Code.UNIMPLEMENTED, "there is no such method for pages");
+            throw new ControlException(Code.UNIMPLEMENTED, "this method is not available to the web UI");
         }
         byte[] body = exchange.body();
         if (!method.isServerStreaming()) {
@@ -65,7 +65,7 @@ final class ControlProxy {
     }
 
     private MessageStream<ByteString> open(String method, byte[] request, int firstAttempt) {
-        String error = "none answers";
+        String error = "no response";
         boolean anyResponded = false;
         for (int attempt = firstAttempt; attempt < firstAttempt + client.managerCount(); attempt++) {
             try {
@@ -90,7 +90,7 @@ final class ControlProxy {
         } catch (IOException e) {
             throw new ControlException(Code.UNAVAILABLE, e.getCause() instanceof ControlException
                     ? String.valueOf(e.getMessage())
-                    : "lost the manager: " + e.getMessage());
+                    : "lost the connection to the manager: " + e.getMessage());
         }
     }
 }

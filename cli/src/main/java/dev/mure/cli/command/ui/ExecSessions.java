@@ -74,14 +74,14 @@ final class ExecSessions {
             });
         } catch (IOException e) {
             throw new ControlException(Code.UNAVAILABLE,
-                    "the connection to the command was lost, which ended it: " + e.getMessage());
+                    "the connection to the command was lost, which terminated it: " + e.getMessage());
         }
     }
 
     private void send(String id, TaskInput.Builder input, UiExchange exchange) throws IOException {
         DuplexStream<TaskOutput> stream = sessions.get(id);
         if (stream == null) {
-            throw new ControlException(Code.NOT_FOUND, "that shell has ended");
+            throw new ControlException(Code.NOT_FOUND, "the shell has exited");
         }
         stream.send(ExecRequest.newBuilder().setInput(input).build());
         exchange.respond(UiJson.of(_ -> {}));

@@ -20,10 +20,10 @@ public final class UiCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS]", "Look at the cluster in a browser.", "",
-                "Serves the pages on 127.0.0.1 until Ctrl-C. They may do what you may do, so the address has a key: keep it"
-                        + " to yourself. From another machine: ssh -L PORT:127.0.0.1:PORT.")
-                .flag("--no-open", "Only print the address. Else $BROWSER or the desktop's browser opens it.")
+        return FlagSpecs.command("[OPTIONS]", "Open the web UI in a browser.", "",
+                "Serves the web UI on 127.0.0.1 until Ctrl-C. The UI has your permissions, so its address contains"
+                + " an access key: do not share it. From another machine: ssh -L PORT:127.0.0.1:PORT.")
+                .flag("--no-open", "Only print the address. Otherwise $BROWSER or the desktop's browser opens it.")
                 .value("-p", "--port", "PORT", "Port to listen on. Default: a free one.")
                 .build();
     }
@@ -41,7 +41,7 @@ public final class UiCommand implements Command {
             server.warmUp();
             invocation.out().append(server.address()).append('\n').flush();
             if (!flags.isSet("--no-open") && !openBrowser(server.oneTimeAddress(), invocation.environment())) {
-                invocation.err().append("mure: no browser here: open that address in yours, after 'ssh -L "
+                invocation.err().append("mure: no browser found: open that address in your browser, after 'ssh -L "
                         + server.port() + ":127.0.0.1:" + server.port() + " THIS_MACHINE' if it is elsewhere\n")
                         .flush();
             }

@@ -68,7 +68,7 @@ final class UiExchange {
     byte[] body() throws IOException {
         byte[] body = http.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
         if (body.length > MAX_REQUEST_BYTES) {
-            throw new ControlException(Code.INVALID_ARGUMENT, "a request may have 4 MiB at most");
+            throw new ControlException(Code.INVALID_ARGUMENT, "the request exceeds the limit of 4 MiB");
         }
         return body;
     }
@@ -118,7 +118,7 @@ final class UiExchange {
 
     private synchronized void send(int flags, byte[] message) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
-            throw new IOException("the stream is over");
+            throw new IOException("the stream is closed");
         }
         OutputStream out = http.getResponseBody();
         out.write(

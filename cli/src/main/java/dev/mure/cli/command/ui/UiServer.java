@@ -115,7 +115,7 @@ final class UiServer implements AutoCloseable {
 
     private void route(UiExchange exchange) throws IOException {
         if (!LOOPBACK_HOST.matcher(exchange.header("Host")).matches()) {
-            throw new ControlException(Code.PERMISSION_DENIED, "these pages are at 127.0.0.1 and localhost only");
+            throw new ControlException(Code.PERMISSION_DENIED, "the web UI is served at 127.0.0.1 and localhost only");
         }
         String path = exchange.path();
         if (exchange.isGet()) {
@@ -127,7 +127,7 @@ final class UiServer implements AutoCloseable {
         if (!constantTimeEquals(presented, key)
                 && !(isSessionRequest && constantTimeEquals(presented, ticket) && !ticketUsed.getAndSet(true))) {
             throw new ControlException(Code.UNAUTHENTICATED,
-                    "the key is missing or not this one's: open the address that 'mure ui' printed");
+                    "the access key is missing or wrong: open the address that 'mure ui' printed");
         }
         if (isSessionRequest) {
             exchange.respond(UiJson.of(json -> {

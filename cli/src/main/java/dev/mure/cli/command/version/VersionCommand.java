@@ -16,7 +16,7 @@ public final class VersionCommand implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("", "Print the versions of this program and of the cluster that it talks to.").build();
+        return FlagSpecs.command("", "Show the client and cluster versions.").build();
     }
 
     @Override

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class VolumeCommands implements CommandGroup {
     @Override
     public String description() {
-        return "See where the data of services is, delete it, or let services start without it.";
+        return "Manage volumes: list, inspect, release and remove them.";
     }
 
     @Override

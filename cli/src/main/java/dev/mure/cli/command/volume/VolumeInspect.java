@@ -19,7 +19,7 @@ final class VolumeInspect implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads
-                .declare(FlagSpecs.command("[OPTIONS] VOLUME [VOLUME...]", "Show all about one or more volumes.")
+                .declare(FlagSpecs.command("[OPTIONS] VOLUME [VOLUME...]", "Show details of one or more volumes.")
                         .value("-f", "--format", "FORMAT", "'json' or a template such as '{{.Name}}'."))
                 .build();
     }

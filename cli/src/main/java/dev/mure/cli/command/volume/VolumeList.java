@@ -29,9 +29,9 @@ final class VolumeList implements Command {
     @Override
     public CommandSpec spec() {
         return StaleReads.declare(FormatFlags.declareForTables(
-                FlagSpecs.command("[OPTIONS]", "List the volumes whose data is on one node.").list("-f", "--filter",
+                FlagSpecs.command("[OPTIONS]", "List node-local volumes.").list("-f", "--filter",
                         "KEY=VALUE",
-                        "Show only what matches: dangling, driver, label, name, node. May be repeated."),
+                        "Filter by: dangling, driver, label, name, node. May be repeated."),
                 "Print only names."))
                 .aliases("list")
                 .build();

@@ -18,9 +18,10 @@ final class VolumeRemove implements Command {
         return FlagSpecs
                 .command("[OPTIONS] VOLUME [VOLUME...]", "Delete one or more volumes with their data, on all nodes.",
                         "",
-                        "No service may use them any more. A node that is down deletes its part when it is back.")
+                        "The volumes must not be in use by any service. A node that is down deletes its data when"
+                + " it returns.")
                 .aliases("remove")
-                .flag("-f", "--force", "Take one that does not exist for removed.")
+                .flag("-f", "--force", "Do not fail if the volume does not exist.")
                 .build();
     }
 
@@ -35,9 +36,9 @@ final class VolumeRemove implements Command {
                         RemoveVolumeResponse.getDefaultInstance());
                 invocation.out().append(volume).append('\n');
                 if (response.getAwaitedNodesCount() > 0) {
-                    invocation.err().append("mure: ").append(volume).append(" is left on ")
+                    invocation.err().append("mure: ").append(volume).append(" remains on ")
                             .append(String.join(", ", response.getAwaitedNodesList()))
-                            .append(" until that is back: down\n");
+                            .append(" (down), and will be deleted once the node is back\n");
                 }
             } catch (ControlException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {

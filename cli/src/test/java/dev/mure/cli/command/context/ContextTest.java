@@ -117,7 +117,7 @@ class ContextTest {
         assertThat(mure("context", "export", "prod", file).err()).isEqualTo("Written file \"" + file + "\"\n");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(file))))
                 .isEqualTo("rw-------");
-        assertThat(mure("context", "export", "prod", file).err()).contains("it exists already");
+        assertThat(mure("context", "export", "prod", file).err()).contains("it already exists");
         assertThat(mure("context", "import", "copy", file))
                 .isEqualTo(new CliRun(ExitCode.OK, "copy\n", "Successfully imported context \"copy\"\n"));
         assertThat(mure("context", "export", "copy", "-").out())
@@ -128,12 +128,12 @@ class ContextTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', value = {
         "create a b --host unix:///x                   | unexpected argument \"b\"",
         "create a                                      | missing --host",
-        "create default --host unix:///x               | context \"default\" is always there",
+        "create default --host unix:///x               | context \"default\" is reserved",
         "create ../x --host unix:///x                  | context name \"../x\" is invalid",
         "create a --host nowhere                       | invalid address \"nowhere\" in context \"a\"",
         "create a --host tcp://m1:1                    | context \"a\" has no client certificate, which tcp://m1:1 needs",
         "create a --host tcp://m1:1 --cert /no/such    | can't read --cert /no/such: no such file",
-        "create a --host tcp://m1:1 --key /no/such     | --key and --ca go with --cert",
+        "create a --host tcp://m1:1 --key /no/such     | --key and --ca require --cert",
         "use nosuch                                    | context \"nosuch\" not found: see 'mure context ls'",
         "rm nosuch                                     | context \"nosuch\" not found",
         "rm default                                    | context \"default\" can't be removed",

@@ -51,7 +51,7 @@ class DoctorCommandTest extends TestWithManager {
     @Test
     void saysWhatNetworksNeed() throws IOException {
         assertThat(NetworkChecks.check(directory)).isEqualTo(
-                new Diagnosis("networks", "services can't have them without ip, nft, wg, conntrack, wireguard-go",
+                new Diagnosis("networks", "service networks require ip, nft, wg, conntrack, wireguard-go",
                         "apt install iproute2 nftables wireguard-tools conntrack wireguard-go"));
 
         Files.createDirectories(directory.resolve("sys/module/wireguard"));
@@ -81,7 +81,7 @@ class DoctorCommandTest extends TestWithManager {
         try (StubHttpManager noEngine = StubHttpManager.onUnixSocket(directory.resolve("docker.sock"))) {
             assertThat(noEngine.requests()).isEmpty();
             assertThat(new HostSystem(directory).checkEngine(Path.of("/docker.sock")).message())
-                    .isEqualTo("what answers at /docker.sock is no container engine");
+                    .isEqualTo("the process listening at /docker.sock is not a container engine");
         }
     }
 
@@ -104,7 +104,7 @@ class DoctorCommandTest extends TestWithManager {
                             .setNode(Node.newBuilder().setName("n2")
                                     .setManager(ManagerRole.newBuilder().setGrpcAddress(address))))
                     .build());
-            assertThat(mure("doctor").out()).contains("ok     n2          answers at " + address + "\n");
+            assertThat(mure("doctor").out()).contains("ok     n2          responds at " + address + "\n");
         }
     }
 

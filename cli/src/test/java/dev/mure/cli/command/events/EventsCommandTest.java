@@ -92,7 +92,7 @@ class EventsCommandTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "--until later|invalid value \"later\" for --until: expected a time such as",
-        "--filter colour=red|unknown filter \"colour\" (there are: type, event, scope,",
+        "--filter colour=red|unknown filter \"colour\" (valid filters: type, event, scope,",
         "--format {{.Colour}}|invalid template in --format: no field .Colour (there are: .Type, .Action,",
         "web|unexpected argument \"web\""})
     void badInputIsNamed(String arguments, String message) {

@@ -60,7 +60,7 @@ class ExplainCommandTest extends TestWithManager {
                 web.1, web.2: task: non-zero exit (1); crash loop: 3 restarts in a row
                   tried on n1 (3 times)
                   | no such option
-                  tried again in 35s
+                  next retry in 35s
                   next step: go back to revision 1, which worked
                     mure service rollback web
                 """, ""));
@@ -74,14 +74,14 @@ class ExplainCommandTest extends TestWithManager {
         CliRun run = mure("explain");
         assertThat(run.out().lines()).hasSizeLessThan(30);
         assertThat(run.out()).doesNotContain("| no such option")
-                .endsWith("and 9 more\nSee 'mure explain NAME' for all that is known of one.\n");
+                .endsWith("and 9 more\nSee 'mure explain NAME' for details.\n");
     }
 
     @Test
     void saysInOneLineThatAllIsWell() {
         answer(List.of(), 0);
-        assertThat(mure("explain")).isEqualTo(new CliRun(ExitCode.OK, "all is as wanted\n", ""));
-        assertThat(mure("explain", "web", "n1").out()).isEqualTo("web, n1: all is as wanted\n");
+        assertThat(mure("explain")).isEqualTo(new CliRun(ExitCode.OK, "no problems found\n", ""));
+        assertThat(mure("explain", "web", "n1").out()).isEqualTo("web, n1: no problems found\n");
         assertThat(mure("explain", "--format", "json").out()).isEqualTo("[]\n");
     }
 

@@ -63,7 +63,7 @@ class FileCommandsTest extends TestWithManager {
     @CsvSource(delimiter = '|', value = {
         "config create db             | WRONG_USAGE | missing argument: FILE, or - for standard input",
         "config create                | WRONG_USAGE | missing argument: NAME",
-        "config create a b c          | WRONG_USAGE | unexpected argument \"c\": there are only NAME and FILE",
+        "config create a b c          | WRONG_USAGE | unexpected argument \"c\": expected only NAME and FILE",
         "secret create db /none/there | FAILURE     | /none/there can't be read: no such file",
         "secret create db /dev/null   | FAILURE     | /dev/null is empty: a secret has 1 to 512000 bytes",
         "secret create db /dev/zero   | FAILURE     | /dev/zero is too large: a secret has 1 to 512000 bytes",

@@ -63,7 +63,7 @@ class ImportCommandTest extends TestWithManager {
             {"Platform": {"Name": "Mure"}}     | active   | is Mure itself
             {"Components": [{"Name": "Mure"}]} | active   | is Mure itself
             {}                                 | active   | is a worker
-            {}                                 | inactive | is in no swarm
+            {}                                 | inactive | is not part of a swarm
             {}                                 | locked   | is locked
             <p>It works</p>                    | active   | expected JSON
             """)
@@ -122,7 +122,7 @@ class ImportCommandTest extends TestWithManager {
                   preparing containers in Mure
                   stopping in the swarm
                   starting in Mure
-                  runs in Mure
+                  running in Mure
                 """);
     }
 
@@ -133,7 +133,7 @@ class ImportCommandTest extends TestWithManager {
         says(TASKS, RUNNING);
         says(TASKS, RUNNING.replaceFirst("running", "remove"));
         CliRun run = move();
-        assertThat(run.err()).contains("db: its tasks in the swarm have not ended (after 1s");
+        assertThat(run.err()).contains("db: its tasks in the swarm have not stopped (after 1s");
         assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLED_BACK);
         assertThat(manager.bodies("AdvanceImport")).isEmpty();
     }

@@ -59,7 +59,7 @@ class LabCommandsTest {
         "9 heal|invalid value \"9\" for the time",
         "9s|expected a command after the time",
         "explode m1|unknown command 'explode'",
-        "stop|'stop' can't be in a script",
+        "stop|'stop' can't be used in a script",
         "mure lab heal|expected a command for the lab's cluster",
         "+9 heal|invalid value \"9\" for the time",
         "! kill m1|expected a command for the lab's cluster",

@@ -30,7 +30,7 @@ class LoadGeneratorTest {
             while (true) {
                 exchange.getResponseBody().write("more".getBytes(US_ASCII));
             }
-        })).endsWith("were not (no whole answer within 200ms).");
+        })).endsWith("were not (no complete response within 200ms).");
     }
 
     private static String load(Duration limit, HttpHandler service) throws IOException {

@@ -19,7 +19,7 @@ class FlagDescriptionTest {
         "stop-first (default), start-first, or auto.|stop-first|stop-first, start-first, or auto.",
         "When: none, on-failure or any (default).|any|When: none, on-failure or any.",
         "What runs: a real engine (default).|''|What runs: a real engine (default).",
-        "Print only ids.|''|Print only ids."
+        "Print only IDs.|''|Print only IDs."
     })
     void findsTheDefaultInHelp(String help, String byDefault, String meaning) {
         assertThat(FlagDescription.of(List.of("--x"), "X", help, false))

@@ -176,10 +176,10 @@ class NetworkCommandsTest extends TestWithManager {
         "--ipv6 shop | --ipv6 is not supported: networks have IPv4 addresses only",
         "--ipv4=false shop | --ipv4 false is not supported: networks have IPv4 addresses only",
         "--ingress shop | --ingress is not supported: published ports need no network",
-        "--config-only shop | --config-only is not supported: all settings are those of the network itself",
-        "--scope local shop | --scope local is not supported: networks reach all nodes",
-        "--gateway 10.0.0.1 shop | --gateway 10.0.0.1 is not supported: each node gives addresses out of a part of its"
-                + " own; use --subnet",
+        "--config-only shop | --config-only is not supported: each network has its own configuration",
+        "--scope local shop | --scope local is not supported: networks span all nodes",
+        "--gateway 10.0.0.1 shop | --gateway 10.0.0.1 is not supported: each node allocates addresses from its own"
+                + " part of the subnet; use --subnet",
         "--subnet 10.1.0.0/16 --subnet 10.2.0.0/16 shop"
                 + " | --subnet 10.2.0.0/16 is one too many: a network has one range",
         "--subnet 10.1.0.0/16 | missing argument: NETWORK"})

@@ -89,13 +89,13 @@ class DrainFollowerTest extends TestWithManager {
         CliRun run = drain("--quiet");
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.out()).isEqualTo("h1\n");
-        assertThat(run.err()).startsWith("mure: node h1 is not drained any more");
+        assertThat(run.err()).startsWith("mure: node h1 is no longer drained");
     }
 
     @Test
     void isForADrainOnly() {
         assertThat(mure("node", "update", "--availability", "pause", "--wait", "h1").err())
-                .startsWith("mure: --wait goes with --availability drain");
+                .startsWith("mure: --wait requires --availability drain");
         assertThat(mure("node", "update", "--wait", "h1").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     }
 }

@@ -88,7 +88,7 @@ class NodeListTest extends TestWithManager {
                 .build());
         mure("node", "ls", "-q");
         assertThat(mure("node", "ls", "-q", "--stale").err()).startsWith(
-                "mure: stale: what this manager knows, at index 42; it knows no leader since 1970-01-01T00:16:40Z (");
+                "mure: stale: local state of this manager, at index 42; no known leader since 1970-01-01T00:16:40Z (");
         assertThat(ListNodesRequest.parseFrom(manager.bodies("ListNodes").getLast()).getConsistency())
                 .isEqualTo(Consistency.CONSISTENCY_STALE);
     }

@@ -36,11 +36,11 @@ class NodeRemoveTest extends TestWithManager {
                 .build();
         manager.answer("RemoveNode", gone).answer("RemoveNode", gone);
         assertThat(mure("node", "rm", "n1")).isEqualTo(new CliRun(ExitCode.OK, "n1\n", """
-                mure: volume dbdata went with n1, with the data of db.1; 'mure volume release dbdata' lets it start empty elsewhere
-                mure: volume old went with n1
+                mure: volume dbdata was lost with n1, with the data of db.1; 'mure volume release dbdata' lets it start empty elsewhere
+                mure: volume old was lost with n1
                 """));
         assertThat(mure("node", "rm", "--release-volumes", "n1").err())
-                .startsWith("mure: volume dbdata went with n1; db.1 may start with an empty one elsewhere\n");
+                .startsWith("mure: volume dbdata was lost with n1; db.1 may start with an empty one elsewhere\n");
         assertThat(RemoveNodeRequest.parseFrom(manager.bodies("RemoveNode").getLast()).getReleaseVolumes()).isTrue();
     }
 

@@ -30,7 +30,7 @@ class PlansTest extends TestWithManager {
                 .addBlockers("web.1: no suitable node").build());
 
         assertThat(mure((command + " --plan web").split(" "))).isEqualTo(new CliRun(ExitCode.FAILURE,
-                "web would go back to revision 3.\n\nBlockers:\n  web.1: no suitable node\n", ""));
+                "web would roll back to revision 3.\n\nBlockers:\n  web.1: no suitable node\n", ""));
 
         PlanRolloutRequest request = PlanRolloutRequest.parseFrom(manager.bodies("PlanRollout").getFirst());
         assertThat(request.getControl().getActionCase()).hasToString(action);
@@ -48,7 +48,7 @@ class PlansTest extends TestWithManager {
         manager.answer("PlanRollout", plan.build());
 
         assertThat(mure("rollout", "step", "--plan", "web")).isEqualTo(new CliRun(ExitCode.OK, """
-                web would go on to revision 2.
+                web would continue to revision 2.
 
                 Waves:
                 WAVE      SLOT      FROM      TO        ORDER

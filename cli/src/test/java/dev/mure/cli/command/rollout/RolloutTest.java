@@ -64,11 +64,11 @@ class RolloutTest extends TestWithManager {
                 .isEqualTo(request().setResume(ResumeRollout.getDefaultInstance()).build());
         assertThat(steer("redis promoted", "rollout", "promote", "redis"))
                 .isEqualTo(request().setPromote(PromoteRollout.getDefaultInstance()).build());
-        assertThat(steer("redis goes back to revision 3", "rollout", "abort", "redis"))
+        assertThat(steer("redis is rolling back to revision 3", "rollout", "abort", "redis"))
                 .isEqualTo(request().setAbort(AbortRollout.getDefaultInstance()).build());
-        assertThat(steer("redis goes on for 1 task", "rollout", "step", "redis"))
+        assertThat(steer("redis continues for 1 task", "rollout", "step", "redis"))
                 .isEqualTo(request().setStep(StepRollout.newBuilder().setSlots(1)).build());
-        assertThat(steer("redis goes on for 3 tasks", "rollout", "step", "redis", "3"))
+        assertThat(steer("redis continues for 3 tasks", "rollout", "step", "redis", "3"))
                 .isEqualTo(request().setStep(StepRollout.newBuilder().setSlots(3)).build());
     }
 
@@ -93,7 +93,7 @@ class RolloutTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "pause|missing argument: SERVICE",
-        "pause a b|unexpected argument \"b\": there is only one SERVICE",
+        "pause a b|unexpected argument \"b\": expected only one SERVICE",
         "step redis 0|invalid value \"0\" for N: expected a whole number from 1 to 100000",
         "step redis x|invalid value \"x\" for N: expected a whole number from 0 to 100000",
         "step redis 1 2|unexpected argument \"2\"",
@@ -193,14 +193,14 @@ class RolloutTest extends TestWithManager {
                 Revision:      1 -> 2
                 Image:         redis:3.0.6 -> redis:3.0.7
                 Started:       2 seconds ago
-                Progress:      4 of 10 done, 2 in work, 1 failed
+                Progress:      4 of 10 done, 2 in progress, 1 failed
                 Estimate:      about 41s left
                 Stages:        canary 1 (passed), 45% (next), 8
                 Policy:        parallelism 20%, delay 10s, monitor 5s, on failure rollback, max failure ratio 0.25, auto, start deadline 5m0s
 
-                Slots in work:
+                Slots in progress:
                   redis.3   starting on h3   stop-first (port 8080 is in use), deadline in 4m51s
-                  redis.4   no task          start-first, 2 infrastructure failures, next try in 3s
+                  redis.4   no task          start-first, 2 infrastructure failures, retry in 3s
 
                 Waiting:
                   redis.4 waits for a node: no suitable node (1 node down)
@@ -217,7 +217,7 @@ class RolloutTest extends TestWithManager {
                         .setKind(FailureKind.FAILURE_KIND_APPLICATION).addLastOutput("bad port"));
         answerStatus(view.build());
 
-        assertThat(mure("rollout", "status", "redis").out()).contains("Image:         (forgotten) -> redis:3.0.7\n",
+        assertThat(mure("rollout", "status", "redis").out()).contains("Image:         (pruned) -> redis:3.0.7\n",
                 "Completed:     1 second ago\n", """
 
                         Failure:
@@ -236,7 +236,7 @@ class RolloutTest extends TestWithManager {
         answerStatus(view.build());
 
         assertThat(mure("rollout", "status", "redis").out()).contains("State:         paused (canary)\n",
-                "Stages:        canary 5% (next), goes on by itself in 25s\n");
+                "Stages:        canary 5% (next), continues automatically in 25s\n");
     }
 
     @Test

@@ -111,8 +111,8 @@ class EngineFlagsTest extends TestWithManager {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            --isolation=hyperv           | --isolation hyperv is not supported: it is for containers of Windows
-            --credential-spec=file://a   | --credential-spec file://a is not supported: it is for containers of Windows
+            --isolation=hyperv           | --isolation hyperv is not supported: it applies to Windows containers only
+            --credential-spec=file://a   | --credential-spec file://a is not supported: it applies to Windows containers only
             --host=db                    | invalid value "db" for --host: expected NAME:IP, for example db:10.0.0.5
             --ulimit=nofile              | invalid value "nofile" for --ulimit: expected NAME=SOFT[:HARD], for example nofile=1024:2048, or -1 for no limit
             --placement-pref=zone        | invalid value "zone" for --placement-pref: expected spread=node.labels.LABEL

@@ -43,7 +43,7 @@ class MountEditsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', value = {
         "source=data | expected a target, for example target=/data",
-        "/data | expected options such as type=volume,source=data,target=/data (there are: ",
+        "/data | expected options such as type=volume,source=data,target=/data (valid keys: ",
         "target=/d,sorce=x | expected options such as type=volume,",
         "type=nfs,target=/d | expected type=volume, type=bind or type=tmpfs",
         "target=/d,ro=maybe | expected true or false",
@@ -51,7 +51,7 @@ class MountEditsTest {
         "type=tmpfs,target=/d,tmpfs-mode=9 | expected tmpfs-mode= with an octal number",
         "target=/d,volume-opt==x | expected KEY=VALUE",
         "type=bind,source=/a,target=/d,bind-propagation=all | expected bind-propagation=rprivate,",
-        "target=/d,\"volume-opt=o=a | expected a second quotation mark"
+        "target=/d,\"volume-opt=o=a | expected a closing quotation mark"
     })
     void namesWhatIsWrong(String text, String expected) {
         assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> MountParser.parse("--mount", text))

@@ -288,7 +288,8 @@ class ServiceCreateTest extends TestWithManager {
         "--update-canary -1 img|invalid value \"-1\" for --update-canary: expected a whole number or a percentage such as 25%",
         "--update-pause-after 1,x img|invalid value \"x\" for --update-pause-after: expected a whole number or a percentage such as 25%",
         "--update-pause-after 1,,2 img|invalid value \"\" for --update-pause-after: expected a whole number or a percentage such as 25%",
-        "--update-pause-after 0 img|invalid value \"0\" for --update-pause-after: expected whole numbers from 1 or percentages from 1%, with commas between",
+        "--update-pause-after 0 img|invalid value \"0\" for --update-pause-after: expected whole numbers from 1 or"
+                + " percentages from 1%, separated by commas",
         "--max-unavailable much img|invalid value \"much\" for --max-unavailable: expected a whole number or a percentage such as 25%",
         "--max-unavailable 0 img|invalid value \"0\" for --max-unavailable: expected at least 1 or 1%, or none for no limit of its own",
         "--limit-cpu half img|invalid value \"half\" for --limit-cpu: expected a number of CPUs such as 0.5 or 2",

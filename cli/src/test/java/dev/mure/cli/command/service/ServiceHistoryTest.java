@@ -128,7 +128,7 @@ class ServiceHistoryTest extends TestWithManager {
                 RollbackServiceResponse.newBuilder().setRevision(1).setUnchanged(true).build());
 
         assertThat(mure("service", "rollback", "redis"))
-                .isEqualTo(new CliRun(ExitCode.OK, "redis\nrevision 1 runs already, nothing was changed\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis\nrevision 1 is already running, nothing was changed\n", ""));
     }
 
     @Test

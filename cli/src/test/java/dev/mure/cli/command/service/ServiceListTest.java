@@ -90,7 +90,7 @@ class ServiceListTest extends TestWithManager {
     void refusesWrongFiltersAndFormatsInOneLine() {
         assertThat(mure("service", "ls", "-f", "color=red").err())
                 .isEqualTo(
-                        "mure: unknown filter \"color\" (there are: id, label, mode, name); see 'mure service ls --help'\n");
+                        "mure: unknown filter \"color\" (valid filters: id, label, mode, name); see 'mure service ls --help'\n");
         assertThat(mure("service", "ls", "-f", "name").err())
                 .isEqualTo(
                         "mure: invalid value \"name\" for --filter: expected KEY=VALUE; see 'mure service ls --help'\n");

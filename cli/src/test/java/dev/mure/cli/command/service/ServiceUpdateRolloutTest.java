@@ -157,8 +157,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         assertThat(run.exitCode()).isEqualTo(exitCode);
         assertThat(run.out()).isEqualTo("redis\n");
         assertThat(run.err())
-                .endsWith("mure: nothing was changed, and the rollout stays paused (paused after the canary): go on"
-                        + " with 'mure rollout resume redis', go back with 'mure rollout abort redis'\n");
+                .endsWith("mure: nothing was changed, and the rollout stays paused (paused after the canary):"
+                + " continue with 'mure rollout resume redis', roll back with 'mure rollout abort redis'\n");
         assertThat(manager.bodies("UpdateService")).isEmpty();
         assertThat(updatePaused(PauseCause.PAUSE_CAUSE_CANARY, (flags + " --plan").split(" +")).out())
                 .isEqualTo("Nothing would change.\n");

@@ -301,7 +301,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
         String moved = "mode=host,published=8081,target=90";
 
         assertThat(mure("service", "update", "--publish-add", moved, "redis").err())
-                .contains("8081 leads to port 80 already; to move it, add --publish-rm 8081:80/tcp");
+                .contains("8081 maps to port 80 already; to move it, add --publish-rm 8081:80/tcp");
         assertThat(updateOf(current.build(), "--publish-add", moved, "--publish-rm", "8081:80/tcp").getTask()
                 .getPortsList()).containsExactly(port(90, 8081, PortConfig.Protocol.TCP));
     }

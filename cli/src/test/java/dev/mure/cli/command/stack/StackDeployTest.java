@@ -83,9 +83,9 @@ class StackDeployTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "ROLLOUT_STATE_PAUSED             | 7 | 10 | mure rollout promote shop_web",
-        "ROLLOUT_STATE_ROLLBACK_COMPLETED | 7 | 11 | stack shop was taken back: shop_web: why",
+        "ROLLOUT_STATE_ROLLBACK_COMPLETED | 7 | 11 | stack shop was rolled back: shop_web: why",
         "ROLLOUT_STATE_ROLLBACK_PAUSED    | 7 | 12 | mure stack rollback shop",
-        "ROLLOUT_STATE_COMPLETED          | 9 |  1 | was changed again meanwhile by admin bob"})
+        "ROLLOUT_STATE_COMPLETED          | 9 |  1 | was changed concurrently by admin bob"})
     void endsAsAnUpdateDoes(RolloutState state, long rollout, int exitCode, String words) {
         begins();
         shows(stack(state, Progress.DONE, "").setRolloutIndex(rollout).setMessage("shop_web: why")

@@ -88,6 +88,6 @@ class NodeServicesTest {
         Files.createFile(root.resolve("var/lib/mure/certificates/node.pem"));
         assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("already part of a swarm");
         Files.delete(root.resolve("usr/lib/systemd/system/mure-manager.service"));
-        assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("install its package");
+        assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("install the package");
     }
 }

@@ -38,8 +38,8 @@ class SwarmBackupTest extends TestWithManager {
         assertThat(run).isEqualTo(new CliRun(ExitCode.OK,
                 "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
                 "mure: " + file
-                        + " holds the private key of the cluster and its join tokens in clear: keep it like a key,"
-                        + " or seal it with --passphrase-file\n"));
+                        + " contains the cluster's private key and join tokens unencrypted: protect it like a key,"
+                + " or encrypt it with --passphrase-file\n"));
         assertThat(content(file, Optional.empty())).isEqualTo("the state");
         assertThat(files()).containsExactly("b", "mure.sock");
     }
@@ -69,7 +69,7 @@ class SwarmBackupTest extends TestWithManager {
         manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("hal")), ""));
         CliRun run = mure("swarm", "backup", directory.resolve("b").toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
-        assertThat(run.err()).startsWith("mure: no manager at ").contains("gave the whole state within 30 seconds")
+        assertThat(run.err()).startsWith("mure: no manager at ").contains("sent the complete state within 30 seconds")
                 .hasLineCount(1);
         assertThat(files()).containsExactly("mure.sock");
     }
@@ -95,7 +95,7 @@ class SwarmBackupTest extends TestWithManager {
         Path file = Files.writeString(directory.resolve("b"), "old");
         assertThat(mure("swarm", "backup", file.toString()))
                 .isEqualTo(
-                        new CliRun(ExitCode.FAILURE, "", "mure: " + file + " is there already: --force replaces it\n"));
+                        new CliRun(ExitCode.FAILURE, "", "mure: " + file + " already exists: --force overwrites it\n"));
         assertThat(file).hasContent("old");
         assertThat(mure("swarm", "backup", "--force", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("new");
@@ -107,7 +107,7 @@ class SwarmBackupTest extends TestWithManager {
         String file = directory.resolve("b").toString();
         assertThat(mure("swarm", "backup").err()).startsWith("mure: missing argument: FILE");
         assertThat(mure("swarm", "backup", directory.toString()).err())
-                .isEqualTo("mure: " + directory + " is a directory: name a file\n");
+                .isEqualTo("mure: " + directory + " is a directory: specify a file\n");
         assertThat(mure("swarm", "backup", "--passphrase-file", shortOne.toString(), file).err()).isEqualTo(
                 "mure: --passphrase-file " + shortOne + ": a passphrase must have at least 8 characters\n");
         assertThat(mure("swarm", "backup", "--passphrase", "--passphrase-file", "x", file).exitCode())

@@ -64,20 +64,17 @@ class SwarmCaTest extends TestWithManager {
     @Test
     void saysBesideTheRootHowFarItsRotationIs() {
         answer(halfway());
-        assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, "mure: a new root takes the place of"
-                + " the old one: 1 of 3 nodes have certificates of it, waiting for w1, w2 (down); for those that are"
-                + " down 1h0m0s at most\n"));
+        assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, "mure: root rotation in progress: 1 of 3 nodes have new certificates, waiting for w1,"
+                + " w2 (down); waiting for down nodes for 1h0m0s at most\n"));
     }
 
     @Test
     void rotatesAndShowsHowItGoes() throws IOException {
         answer(halfway(), halfway(), ROOT);
         assertThat(mure("swarm", "ca", "--rotate", "--wait-for-down", "10m")).isEqualTo(new CliRun(ExitCode.OK, DIGEST
-                + "  rotated TLS certificates:  1/3 nodes\n"
-                + "  rotated CA certificates:   0/3 nodes\n"
-                + "waiting for w1, w2 (down); for those that are down 1h0m0s at most\n"
-                + "  rotated TLS certificates:  3/3 nodes\n"
-                + "  rotated CA certificates:   3/3 nodes\n" + PEM, ""));
+                + "  rotated TLS certificates:  1/3 nodes\n  rotated CA certificates:   0/3 nodes\nwaiting for w1,"
+                + " w2 (down); waiting for down nodes for 1h0m0s at most\n  rotated TLS certificates:  3/3"
+                + " nodes\n  rotated CA certificates:   3/3 nodes\n" + PEM, ""));
         assertThat(RotateRootRequest.parseFrom(manager.bodies("RotateRoot").getFirst())).isEqualTo(
                 RotateRootRequest.newBuilder().setRequest(RequestId.newBuilder().setId("request-1"))
                         .setAbsentGrace(Duration.newBuilder().setSeconds(600)).build());
@@ -100,7 +97,7 @@ class SwarmCaTest extends TestWithManager {
         CliRun run = mure("swarm", "ca", "--rotate", "--quiet");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err())
-                .startsWith("mure: the old root is gone, and the client certificate of this command with it");
+                .startsWith("mure: the root was rotated, so this command's client certificate is no longer valid");
     }
 
     /** The certificate may be worth nothing the moment after the last look. */
@@ -125,7 +122,7 @@ class SwarmCaTest extends TestWithManager {
         assertThat(request.getRootKey().toByteArray()).containsExactly(1);
 
         CliRun half = mure("swarm", "ca", "--rotate", "--ca-cert", certificate.toString());
-        assertThat(half.err()).startsWith("mure: --ca-cert and --ca-key belong together");
+        assertThat(half.err()).startsWith("mure: --ca-cert and --ca-key must be used together");
         CliRun swapped = mure("swarm", "ca", "--rotate", "--ca-cert", key.toString(), "--ca-key", key.toString());
         assertThat(swapped.err()).startsWith("mure: --ca-cert " + key + ": expected one CERTIFICATE in PEM, found 0");
     }
@@ -136,7 +133,7 @@ class SwarmCaTest extends TestWithManager {
     void flagsOfTheRotationNeedIt(String flag) {
         CliRun run = mure("swarm", "ca", flag);
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
-        assertThat(run.err()).contains(" is for --rotate only");
+        assertThat(run.err()).contains(" requires --rotate");
         assertThat(manager.requests()).isEmpty();
     }
 

@@ -132,9 +132,9 @@ class SwarmClientCertificateTest extends TestWithManager {
                 .isEqualTo("mure: can't renew " + file + ": no such file\n");
         Files.writeString(file, "hello");
         assertThat(mure("swarm", "client-certificate", "--renew", file.toString()).err())
-                .endsWith("name what --output or --docker wrote\n");
+                .endsWith("specify a path written by --output or --docker\n");
         assertThat(mure("swarm", "client-certificate", "--renew", file.toString(), "--valid", "2h").err())
-                .contains("leave out --valid");
+                .contains("omit --valid");
     }
 
     @Test
@@ -158,7 +158,7 @@ class SwarmClientCertificateTest extends TestWithManager {
                 .isEqualTo("rw-------");
 
         assertThat(mure("swarm", "client-certificate", "--docker", docker.toString(), "bob").err())
-                .startsWith("mure: " + docker + " has files of another certificate");
+                .startsWith("mure: " + docker + " contains another certificate's files");
         assertThat(manager.bodies("IssueClientCertificate")).as("nothing was given in vain").hasSize(1);
     }
 
@@ -167,7 +167,7 @@ class SwarmClientCertificateTest extends TestWithManager {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
         assertThat(
                 mure("swarm", "client-certificate", "--docker", directory.resolve("alice").toString(), "alice").err())
-                .startsWith("mure: this manager serves no other machines: start it with --http-port 7372");
+                .startsWith("mure: this manager does not accept remote clients: start it with --http-port 7372");
         assertThat(manager.bodies("IssueClientCertificate")).isEmpty();
         assertThat(directory.resolve("alice")).doesNotExist();
     }

@@ -40,7 +40,7 @@ class SwarmTest extends TestWithManager {
         assertThat(mure("swarm", "status")).isEqualTo(new CliRun(ExitCode.OK, """
                 Cluster: c1
                 Leader:  m1 for 2 minutes, term 4
-                Quorum:  2 of 3 managers online, 2 needed: none more may fail
+                Quorum:  2 of 3 managers online, 2 needed: no more may fail
 
                 NAME      ROLE      REACHABILITY                       LAG       ADDRESS   VERSION
                 m1 *      Leader    Reachable                          0         m1:7370   0.2.0
@@ -62,15 +62,15 @@ class SwarmTest extends TestWithManager {
                         .addAwaited(AwaitedNode.newBuilder().setName("w1").setState(NodeState.NODE_STATE_READY)))
                 .build());
         assertThat(mure("swarm", "status").out()).contains("""
-                Expiry:  2h0m0s for certificates of nodes
-                Root:    a new root takes the place of the old one: 8 of 9 nodes have certificates of it, waiting for w1
+                Expiry:  2h0m0s for node certificates
+                Root:    root rotation in progress: 8 of 9 nodes have new certificates, waiting for w1
                 """);
     }
 
     @Test
     void showsWhatTheClusterUsesAndWhoKeepsItFromMore() {
         assertThat(level(2, 2, 2)).contains("Level:   2\n");
-        assertThat(level(1, 2, 2)).contains("Level:   1, 2 as soon as something new is used\n");
+        assertThat(level(1, 2, 2)).contains("Level:   1, 2 as soon as a new feature is used\n");
         assertThat(level(1, 2, 0)).contains("Level:   1, 2 is possible when m2 has a newer version\n");
         assertThat(level(0, 0, 0)).doesNotContain("Level:");
     }

@@ -49,8 +49,8 @@ class ScreenFrameTest {
     @Test
     void whatNeedsSomebodyComesFirst() {
         assertThat(screen(SampleCluster.sight(), "", 21, 120)).isEqualTo("""
-                2 things are broken, 1 waits for you.
-                49 of 51 tasks run, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, without w4 (it is down).
+                2 things are broken, 1 is waiting for you.
+                49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, excluding w4 (it is down).
 
                 ● Broken 2
                 ▌ w4          node                                 down since 13:56
@@ -58,27 +58,27 @@ class ScreenFrameTest {
                   importer    ✗               0/1                  task: non-zero exit (1); crash loop: 12 restarts in a row
                                                                    | 530 Login incorrect
 
-                ● Waits for you 1
+                ● Waiting for you 1
                   checkout    ■□□             3/3                  canary: the first slots are done: promote or resume to continue
 
                 ● Rolling out 1                     MEMORY    CPU
                   web         ■■◧□□           5/5  212 MiB   0.30  2 of 5 slots run web:1.10.0, about 2 min left
                                                                    web.3 runs on w1, min-healthy: 4s left
 
-                ● Runs 2                            MEMORY    CPU
+                ● Running 2                         MEMORY    CPU
                   api         ███████████▨  39/40                  api:4.2
                   db          ■               1/1    2 GiB   1.00  postgres:17
 
-                ↑↓ move  enter open  / find  n nodes  q quit
+                ↑↓ move  enter open  / search  n nodes  q quit
                 """);
     }
 
     @Test
     void onANarrowScreenTheWordsStandBelowAndTheRestIsCounted() {
         assertThat(screen(SampleCluster.sight(), "j", 12, 72)).isEqualTo("""
-                2 things are broken, 1 waits for you.
-                49 of 51 tasks run, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, without
-                w4 (it is down).
+                2 things are broken, 1 is waiting for you.
+                49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU,
+                excluding w4 (it is down).
 
                 ● Broken 2
                   w4          node
@@ -87,23 +87,23 @@ class ScreenFrameTest {
                 ▌ importer    ✗               0/1
                 ▌   task: non-zero exit (1); crash loop: 12 restarts in a row
                 ▌   | 530 Login incorrect
-                ↑↓ move  enter open  / find  n nodes  q quit            ↓ 13 more lines
+                ↑↓ move  enter open  / search  n nodes  q quit          ↓ 13 more lines
                 """);
     }
 
     @Test
     void nodesAreOneLineEachTheWorstFirst() {
         assertThat(screen(SampleCluster.sight(), "n", 10, 80)).isEqualTo("""
-                2 things are broken, 1 waits for you.
-                49 of 51 tasks run, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, without w4 (it
-                is down).
+                2 things are broken, 1 is waiting for you.
+                49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, excluding
+                w4 (it is down).
 
-                Nodes 2                     TASKS   MEMORY    CPU  SET ASIDE
+                Nodes 2                     TASKS   MEMORY    CPU  RESERVED
                 ▌ w4  down     ▨                1                  0 of 24 GiB, 0 of 2 CPU
                   w1  ready    ██████████░░    48  2.2 GiB   1.30  8.6 of 24 GiB, 1.1 of 2 CPU
 
                 Managers  ✗ m1 is unreachable  ● m2 leads  ○ m3
-                ↑↓ move  enter open  / find  n services  q quit
+                ↑↓ move  enter open  / search  n services  q quit
                 """);
     }
 
@@ -118,14 +118,14 @@ class ScreenFrameTest {
 
         assertThat(screen(sight, "/web enter", 11, 100)).isEqualTo("""
                 web  ■■◧□□  5/5
-                web:1.10.0, revision 2. In use: 2.2 GiB, 1.30 CPU, without w4 (it is down).
+                web:1.10.0, revision 2. In use: 2.2 GiB, 1.30 CPU, excluding w4 (it is down).
 
                 2 of 5 slots run web:1.10.0, about 2 min left
                   web.3 runs on w1, min-healthy: 4s left
 
                 Tasks 2    NODE   MEMORY    CPU
-                ◌ web.2                          waits for a node
-                □ web.10   w1    1.5 MiB   0.00  runs an older revision
+                ◌ web.2                          waiting for a node
+                □ web.10   w1    1.5 MiB   0.00  on an older revision
 
                 ↑↓ scroll  esc back  q quit
                 """);
@@ -178,7 +178,7 @@ class ScreenFrameTest {
 
     @Test
     void anOpenedRowScrollsToItsEndAndNoFurther() {
-        assertThat(screen(SampleCluster.sight(), "j enter G j j k j", 7, 100)).contains("Asking for its tasks")
+        assertThat(screen(SampleCluster.sight(), "j enter G j j k j", 7, 100)).contains("Loading tasks")
                 .doesNotContain("connecting");
     }
 
@@ -235,8 +235,8 @@ class ScreenFrameTest {
         assertThat(screen(lost.at(Duration.ofMillis(2_900)), "", 24, 120)).startsWith("2 things are broken")
                 .contains("min-healthy: 2s left");
         assertThat(screen(lost.at(Duration.ofSeconds(70)), "", 24, 120))
-                .startsWith("The picture is 1m10s old: no manager answers\n").contains("min-healthy\n");
-        assertThat(later.stalenessWarning()).contains("The picture is 3s old: this manager is locked");
+                .startsWith("This view is 1m10s old: no manager is responding\n").contains("min-healthy\n");
+        assertThat(later.stalenessWarning()).contains("This view is 3s old: this manager is locked");
         assertThat(later.withUpdate(later.cluster()).stalenessWarning()).isEmpty();
     }
 
@@ -250,18 +250,18 @@ class ScreenFrameTest {
 
         assertThat(first.stalenessWarning()).isEmpty();
         assertThat(first.at(Duration.ofSeconds(2)).withUpdate(stale).stalenessWarning())
-                .contains("The picture may be out of date: 2 of 3 managers are unreachable");
+                .contains("This view may be out of date: 2 of 3 managers are unreachable");
         assertThat(TopSnapshot.of(stale, Duration.ZERO).stalenessWarning()).isPresent();
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            broken: 4 waiting: 3       | 4 things are broken, 3 wait for you.
+            broken: 4 waiting: 3       | 4 things are broken, 3 are waiting for you.
             broken: 1 rolling_out: 1   | 1 thing is broken.
-            waiting: 1                 | 1 thing waits for you.
-            rolling_out: 2 services: 2 | 2 services roll out; nothing needs you.
-            services: 8                | All 8 services run.
-            nodes: 1                   | Nothing runs yet.
+            waiting: 1                 | 1 thing is waiting for you.
+            rolling_out: 2 services: 2 | 2 services are rolling out; no action needed.
+            services: 8                | All 8 services are running.
+            nodes: 1                   | No services yet.
             """)
     void theHeadingIsASentence(String cluster, String heading) {
         assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build()))

@@ -36,8 +36,8 @@ class TopCommandTest extends TestWithManager {
         CliRun run = mure("top");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
-        assertThat(run.out()).startsWith("2 things are broken, 1 waits for you.\n")
-                .containsSubsequence("Broken 2", "Runs 3", "2 GiB", "zebra", "Nodes 2", "m2 leads", "■ runs")
+        assertThat(run.out()).startsWith("2 things are broken, 1 is waiting for you.\n")
+                .containsSubsequence("Broken 2", "Running 3", "2 GiB", "zebra", "Nodes 2", "m2 leads", "■ running")
                 .doesNotContain("\033", "▌");
     }
 
@@ -74,6 +74,6 @@ class TopCommandTest extends TestWithManager {
         CliRun run = mure("top");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
-        assertThat(run.err()).startsWith("mure: top: needs a newer version on the managers").hasLineCount(1);
+        assertThat(run.err()).startsWith("mure: top: requires a newer manager version").hasLineCount(1);
     }
 }

@@ -90,7 +90,7 @@ class VolumeCommandsTest {
         manager.answer("RemoveVolume", RemoveVolumeResponse.newBuilder().addAwaitedNodes("n2").build());
         assertThat(CliRun.of(manager, "volume", "rm", "dbdata"))
                 .isEqualTo(
-                        new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata is left on n2 until that is back: down\n"));
+                        new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata remains on n2 (down), and will be deleted once the node is back\n"));
     }
 
     @Test

@@ -58,9 +58,9 @@ public final class ImportDependencies {
         String subject = "network " + network.name();
         Network existing = mure.networks().get(network.name());
         if (existing == null) {
-            findings.addNote(subject + " gets other addresses than " + network.network().getSubnet());
+            findings.addNote(subject + " gets a different subnet than " + network.network().getSubnet());
         } else if (existing.getInternal() != network.network().getInternal()) {
-            findings.addError(subject + " is in Mure already, and only one of the two is internal: mure network rm "
+            findings.addError(subject + " already exists in Mure, and only one of the two is internal: mure network rm "
                     + network.name());
         }
         if (network.ipv6()) {
@@ -68,7 +68,8 @@ public final class ImportDependencies {
         }
         if (network.network().getAttachable()) {
             findings.addNote(subject
-                    + ": containers that joined it by hand stay in the swarm's, and reach its services no longer");
+                    + ": manually attached containers stay in the swarm's network, and can no longer reach its"
+                + " services");
         }
     }
 
@@ -81,7 +82,7 @@ public final class ImportDependencies {
                 missing.add(config.toBuilder().setKind(FileKind.FILE_KIND_CONFIG).build());
             } else if (existing != null && !existing.equals(config.getData())) {
                 findings.addRisk(
-                        "config " + config.getName() + " is in Mure already, with other content: mure config rm "
+                        "config " + config.getName() + " already exists in Mure with different content: mure config rm "
                                 + config.getName());
             }
         }
@@ -92,7 +93,7 @@ public final class ImportDependencies {
         for (CreateFileRequest secret : referencedFiles(services, swarm.secrets(),
                 container -> container.getSecretsList().stream().map(SecretReference::getSecretName))) {
             if (mure.secrets().contains(secret.getName())) {
-                findings.addNote("secret " + secret.getName() + ": the one in Mure is used");
+                findings.addNote("secret " + secret.getName() + ": using the existing secret in Mure");
             } else {
                 findings.addError(
                         "secret " + secret.getName() + " can't be read from the swarm: " + createCommand(secret));

@@ -97,7 +97,7 @@ public final class ImportPlan {
                 moves.add(new ServiceMove(service, nodes, nodeMapping.names(nodes),
                         nodes.isEmpty() && inspector.isFinished()));
             } else if (service.isParked()) {
-                findings.addNote(service.name() + ": was moved, and is in Mure no longer; to run it in the swarm: "
+                findings.addNote(service.name() + ": was moved, but no longer exists in Mure; to run it in the swarm: "
                         + swarm.rollbackCommand(service));
             } else {
                 // Recreate a service that an earlier run only prepared: the swarm may have changed since.
@@ -119,7 +119,7 @@ public final class ImportPlan {
      */
     private void checkImported(SwarmService service) {
         if (swarm.tasksOf(service).stream().anyMatch(SwarmTask::shouldRun)) {
-            findings.addError(service.name() + ": was moved, and runs in the swarm again; end one of the two: "
+            findings.addError(service.name() + ": was moved, but is running in the swarm again; remove one of the two: "
                     + swarm.dockerCommand("service rm " + service.name()) + ", or " + swarm.rollbackCommand(service));
         }
     }

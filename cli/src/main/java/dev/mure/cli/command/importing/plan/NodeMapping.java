@@ -83,20 +83,20 @@ final class NodeMapping {
         for (SwarmNode node : swarm.nodes()) {
             Optional<Node> mureNode = mureNode(node.id()).filter(NodeMapping::isReady);
             String subject = "node " + name(node.id());
-            String joinHint = ": start its agent, or join it as 'mure swarm join-token worker' says";
+            String joinHint = ": start its agent, or join it with the command from 'mure swarm join-token worker'";
             boolean active = mureNode.filter(found -> found.getAvailability() == Node.Availability.ACTIVE).isPresent();
             if (mureNode.isEmpty() && used.contains(node.id())) {
-                findings.addError(subject + " has tasks, and no agent of this version of Mure" + joinHint);
+                findings.addError(subject + " has tasks, but no Mure agent of this version" + joinHint);
             } else if (mureNode.isEmpty() && node.ready()) {
                 findings.addRisk(
-                        subject + " has no agent of Mure, so published ports will not answer there" + joinHint);
+                        subject + " has no Mure agent, so published ports will not be reachable there" + joinHint);
             } else if (!active && used.contains(node.id())) {
                 findings.addError(
-                        subject + " has tasks, and takes none in Mure: mure node update --availability active "
+                        subject + " has tasks, but accepts none in Mure: mure node update --availability active "
                                 + name(node.id()));
             } else if (active && !node.isActive() && !used.contains(node.id())) {
                 findings.addRisk(
-                        subject + " takes no tasks in the swarm, but does in Mure: mure node update --availability "
+                        subject + " accepts no tasks in the swarm, but does in Mure: mure node update --availability "
                                 + node.availability() + " " + name(node.id()));
             }
         }

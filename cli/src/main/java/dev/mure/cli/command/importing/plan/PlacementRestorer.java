@@ -37,7 +37,7 @@ public final class PlacementRestorer {
                 : service.spec().getReplicated().getReplicas();
         if (service.isStopped() && replicas > 0) {
             return swarm.isBoundToNodes(service) && tasks.stream().anyMatch(SwarmTask::isAlive)
-                    ? new Wait(service.name() + ": its earlier tasks in the swarm have not ended")
+                    ? new Wait(service.name() + ": its earlier tasks in the swarm have not stopped")
                     : allowNextNode(swarm, service, replicas);
         }
         boolean placed = desired.stream().filter(SwarmTask::isAlive).count() >= service.currentReplicas();
@@ -81,7 +81,7 @@ public final class PlacementRestorer {
                 .filter(source -> !deterministic && source.contains(".Task.Slot"))
                 .findFirst()
                 .map(source -> service.name()
-                        + ": several slots share a node, so on the way back Swarm may start one where its " + source
+                        + ": several slots share a node, so after a rollback Swarm may start one where its " + source
                         + " is empty");
     }
 }

@@ -66,7 +66,7 @@ public final class ReverseImportPlan {
         String subject = service.name() + ": ";
         if (imported.getUpdated()) {
             findings.addRisk(
-                    subject + "was updated in Mure, and the swarm would run what it ran before on today's data");
+                    subject + "was updated in Mure, and the swarm would run the old spec on the current data");
         }
         boolean pinned = service.spec().hasReplicated() && swarm.isBoundToNodes(service);
         int replicas = service.spec().getReplicated().getReplicas();
@@ -83,7 +83,7 @@ public final class ReverseImportPlan {
             if (pinned && nodeMapping.swarmNode(node).filter(swarmNode -> swarmNode.ready() && swarmNode.isActive())
                     .isEmpty()) {
                 findings.addError(subject + "has to stay on " + nodeMapping.name(node)
-                        + ", which takes no tasks of the swarm: " + swarm.dockerCommand("node ls"));
+                        + ", which accepts no tasks in the swarm: " + swarm.dockerCommand("node ls"));
             }
         }
     }

@@ -83,7 +83,7 @@ final class ServiceTranslator {
         }
         String translated = key + parts.group(2) + value;
         findings.addNote(
-                service + ": the constraint " + text + " becomes " + translated + "; write that in your files too");
+                service + ": the constraint " + text + " becomes " + translated + "; update your files to match");
         return translated;
     }
 

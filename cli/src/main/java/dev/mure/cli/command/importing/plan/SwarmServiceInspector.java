@@ -37,17 +37,17 @@ final class SwarmServiceInspector {
     Optional<ServiceMove> planMove() {
         boolean finished = isFinished();
         if (isJob() && !finished) {
-            findings.addError(withServiceName("this job is at work: wait until it is done"));
+            findings.addError(withServiceName("this job is running: wait until it completes"));
             return Optional.empty();
         }
         if (finished && (spec.hasGlobal() || spec.hasGlobalJob())) {
             findings.addNote(
-                    withServiceName("has done its work on each node and stays behind, since Mure would run it again"));
+                    withServiceName("has completed on each node and is not imported, because Mure would run it again"));
             return Optional.empty();
         }
         if (finished) {
             findings.addNote(
-                    withServiceName("has done its work, and comes with 0 replicas; to run it again: mure service scale "
+                    withServiceName("has completed, and is imported with 0 replicas; to run it again: mure service scale "
                             + service.name() + "=1"));
         } else {
             checkTasks();
@@ -55,7 +55,7 @@ final class SwarmServiceInspector {
         List<String> nodes = running.stream().map(SwarmTask::nodeId).toList();
         service.unknownFields()
                 .forEach(field -> findings
-                        .addRisk(withServiceName("Mure does not have " + field + ", and would run it without")));
+                        .addRisk(withServiceName("Mure does not support " + field + ", and would run the service without it")));
         spec.getTask().getContainer().getMountsList().forEach(mount -> checkMount(mount, nodes));
         return Optional.of(new ServiceMove(service, nodes, nodeMapping.names(nodes), finished));
     }
@@ -84,11 +84,11 @@ final class SwarmServiceInspector {
                 ? tasks.stream().filter(SwarmTask::shouldRun).count()
                 : spec.getReplicated().getReplicas();
         if (service.isUpdating()) {
-            findings.addError(withServiceName("its update in the swarm is not over: let it end, or "
+            findings.addError(withServiceName("its update in the swarm is still in progress: wait for it, or "
                     + swarm.dockerCommand("service rollback " + service.name())));
         } else if (running.size() != desired) {
             findings.addError(
-                    withServiceName(running.size() + " of " + desired + " tasks run in the swarm; mend that first: "
+                    withServiceName(running.size() + " of " + desired + " tasks run in the swarm; fix that first: "
                             + swarm.dockerCommand("service ps --no-trunc " + service.name())));
         }
         for (SwarmTask task : tasks) {
@@ -104,13 +104,13 @@ final class SwarmServiceInspector {
         String source = mount.getSource();
         if (mount.getType() == Mount.Type.VOLUME && source.isEmpty()) {
             findings.addRisk(withServiceName(
-                    "its volume at " + mount.getTarget() + " has no name, so its data goes with the swarm's task"));
+                    "its volume at " + mount.getTarget() + " is anonymous, so its data is removed with the swarm's task"));
         } else if (mount.getType() == Mount.Type.VOLUME && nodes.isEmpty() && swarm.nodes().size() > 1) {
-            String line = withServiceName("runs nowhere, so the swarm does not say which node has volume " + source);
+            String line = withServiceName("has no running task, so it is unknown which node has volume " + source);
             if (spec.getTask().getPlacement().getConstraintsCount() == 0) {
                 findings.addRisk(line + ": its next task may find an empty one");
             } else {
-                findings.addNote(line + ": its constraints have to lead there");
+                findings.addNote(line + ": its constraints must select that node");
             }
         } else if (source.endsWith("/docker.sock")) {
             findings.addNote(
@@ -130,7 +130,7 @@ final class SwarmServiceInspector {
         if (source.contains(".Node.ID") || source.contains(".Service.ID") || (bySlot && renumbered)
                 || (source.contains(".Node.Hostname") && renamed)) {
             findings.addRisk(
-                    withServiceName(source + " is filled in otherwise in Mure, so tasks would not find their data"));
+                    withServiceName(source + " expands differently in Mure, so tasks would not find their data"));
         }
         PlacementRestorer.slotPlacementRisk(service, nodes).ifPresent(findings::addRisk);
     }

@@ -63,7 +63,8 @@ final class FaultInjector {
                 var _ = cluster.disk(cluster.managers().getFirst());
             } catch (LabFailure e) {
                 throw rejection(
-                        "disk-full needs root, who may mount a small disk for each manager: run 'mure lab start' and this with sudo");
+                        "disk-full needs root to mount a small disk for each manager: run 'mure lab start' and this"
+                + " command with sudo");
             }
         }
     }
@@ -127,13 +128,13 @@ final class FaultInjector {
     private LabResponse heal() {
         cluster.heal();
         return applyToEach(nodes, LabNode::heal,
-                deadNodes().isEmpty() ? "Healed." : "Healed; 'mure lab restart' starts those that are dead.");
+                deadNodes().isEmpty() ? "Healed." : "Healed; 'mure lab restart' starts the dead nodes.");
     }
 
     private LabResponse restart(List<LabNode> targets) {
         require(targets, node -> !node.condition().diskFull(),
-                "does not start on a full disk: 'mure lab heal' makes room");
-        return applyToEach(targets, LabNode::restart, targets.isEmpty() ? "Nobody is dead." : "Started %s again.");
+                "can't start on a full disk: 'mure lab heal' frees space");
+        return applyToEach(targets, LabNode::restart, targets.isEmpty() ? "No node is dead." : "Restarted %s.");
     }
 
     private List<LabNode> deadNodes() {
@@ -161,7 +162,7 @@ final class FaultInjector {
 
     private String awaitLeader() {
         if (Expectation.candidates(conditions()).isEmpty()) {
-            throw rejection("nobody can lead now: name a node, or see 'mure lab status'");
+            throw rejection("no leader can be elected now: specify a node, or see 'mure lab status'");
         }
         return Polling.untilPresent("a leader", ELECTION_TIMEOUT, () -> leaderProbe.probe(conditions()).leader())
                 .name();

@@ -86,7 +86,7 @@ public final class LabDaemon {
         // Check only after listening, so that at least one of two concurrent starts sees the other.
         if (LabSocket.find(setup.name()).size() > 1) {
             throw new CommandException(ExitCode.FAILURE,
-                    "the lab '" + setup.name() + "' runs already: end it with 'mure lab stop --name "
+                    "the lab '" + setup.name() + "' is already running: stop it with 'mure lab stop --name "
                             + setup.name() + "', or give this one another --name");
         }
         LabDaemon daemon = new LabDaemon(Lab.start(setup.managers(), setup.agents(), setup.distribution(), directory));

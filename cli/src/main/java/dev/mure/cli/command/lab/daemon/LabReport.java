@@ -34,7 +34,7 @@ public final class LabReport {
                 Logs:         %s
                 Images:       web:1, web:2, web:3, web:broken
 
-                For the other commands of mure:
+                To use it with other mure commands:
 
                     export MURE_HOST=%s
                 """.formatted(String.join(",", nodes), String.join(",", cluster.endpoints()), certificate, logs,
@@ -52,7 +52,7 @@ public final class LabReport {
      * @param wasRunning true if a lab was running
      */
     public static LabResponse stopped(boolean wasRunning) {
-        return LabResponse.of(wasRunning ? "The lab is stopped and removed.\n" : "No such lab runs.\n",
+        return LabResponse.of(wasRunning ? "The lab is stopped and removed.\n" : "No such lab is running.\n",
                 new TemplateObject().put("stopped", wasRunning));
     }
 

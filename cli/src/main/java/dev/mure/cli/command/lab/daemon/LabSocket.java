@@ -113,7 +113,7 @@ public record LabSocket(Path directory) {
         } catch (ExecutionException | TimeoutException e) {
             throw e.getCause() instanceof CommandException rejection
                     ? rejection
-                    : new CommandException(ExitCode.OUTCOME_UNKNOWN, "the lab in " + directory + " did not answer");
+                    : new CommandException(ExitCode.OUTCOME_UNKNOWN, "the lab in " + directory + " did not respond");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandException(ExitCode.INTERRUPTED, "interrupted");

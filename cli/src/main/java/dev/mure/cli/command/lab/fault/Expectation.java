@@ -20,7 +20,7 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
         List<Expectation> expectations = new ArrayList<>();
         if (candidates.isEmpty()) {
             expectations.add(new Expectation(
-                    "nobody leads and no write is acknowledged: that takes " + quorum(managers) + " of "
+                    "there is no leader and no write is acknowledged: quorum is " + quorum(managers) + " of "
                             + managers.size() + " managers",
                     snapshot -> snapshot.leader().isEmpty() && !snapshot.writable()));
         } else {
@@ -40,9 +40,9 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
         }
         for (NodeCondition node : nodes) {
             if (node.runState() == RunState.CRASHED) {
-                expectations.add(new Expectation(node.name() + " does not end by itself", _ -> false));
+                expectations.add(new Expectation(node.name() + " does not exit unexpectedly", _ -> false));
             } else if ((node.diskFull() && node.runState() == RunState.ENDED) || writesToFullDisk(node, nodes)) {
-                expectations.add(new Expectation(node.name() + " ends as soon as its log has to grow",
+                expectations.add(new Expectation(node.name() + " exits as soon as its log has to grow",
                         _ -> node.runState() == RunState.ENDED));
             }
         }

@@ -27,12 +27,12 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
     /** The kinds of action, one per command. */
     public enum Kind {
         KILL("NODES", "Kill nodes with SIGKILL."),
-        PAUSE("NODES [DURATION]", "Make nodes stand still, for a time or until 'heal'."),
-        CUT("NODES [from NODES]", "Let nothing pass between nodes and others, or all the rest."),
-        CLOCK("NODES OFFSET", "Set clocks wrong, by +1h or -30m."),
-        DISK_FULL("MANAGERS", "Fill the disks of managers. Needs a lab that root started."),
-        HEAL("", "End all cuts and pauses, set clocks right and make room on disks."),
-        RESTART("[NODES]", "Start all that are dead, or kill and start the named ones.");
+        PAUSE("NODES [DURATION]", "Freeze nodes for a duration or until 'heal'."),
+        CUT("NODES [from NODES]", "Partition nodes from the given nodes, or from all others."),
+        CLOCK("NODES OFFSET", "Skew the clocks of nodes, for example by +1h or -30m."),
+        DISK_FULL("MANAGERS", "Fill the disks of managers. Requires a lab started as root."),
+        HEAL("", "Undo all partitions, pauses, clock skews and full disks."),
+        RESTART("[NODES]", "Start all dead nodes, or kill and restart the given nodes.");
 
         private final String synopsis;
         private final String description;

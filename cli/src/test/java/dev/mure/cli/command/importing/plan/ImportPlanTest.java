@@ -38,22 +38,22 @@ class ImportPlanTest {
     static Stream<Arguments> obstacles() {
         return Stream.of(
                 row("mure secret create --label 'of=the shop' key FILE", sides -> sides.file("Secret")),
-                row("node h2 has tasks, and no agent", sides -> sides.nodes.remove(1)),
-                row("node h2 has tasks, and no agent", sides -> sides.nodes.get(1).clearDescription()),
-                row("node h2 has tasks, and no agent", sides -> sides.nodes.get(1).setState(NodeState.NODE_STATE_DOWN)),
+                row("node h2 has tasks, but no Mure agent", sides -> sides.nodes.remove(1)),
+                row("node h2 has tasks, but no Mure agent", sides -> sides.nodes.get(1).clearDescription()),
+                row("node h2 has tasks, but no Mure agent", sides -> sides.nodes.get(1).setState(NodeState.NODE_STATE_DOWN)),
                 row("mure node update --availability active h2",
                         sides -> sides.nodes.get(1).setAvailability(Node.Availability.PAUSE)),
                 row("node h2 is down in the swarm",
                         sides -> sides.swarmNodes.set(1,
                                 new SwarmNode("s2", "h2", false, "active", List.of(), List.of()))),
                 row("db: 0 of 1 tasks run", sides -> sides.tasks("failed", "s2")),
-                row("db: its update in the swarm is not over", sides -> sides.set("UpdateStatus.State", "paused")),
-                row("db: this job is at work", sides -> sides.set("Spec.Mode", "{ReplicatedJob: {}}")),
+                row("db: its update in the swarm is still in progress", sides -> sides.set("UpdateStatus.State", "paused")),
+                row("db: this job is running", sides -> sides.set("Spec.Mode", "{ReplicatedJob: {}}")),
                 row("network lan has the driver macvlan", sides -> sides.in("macvlan", "lan")),
                 row("only one of the two is internal",
                         sides -> sides.in("overlay", "shop").ownNetworks.put("shop",
                                 Network.newBuilder().setInternal(true).build())),
-                row("db: was moved, and runs in the swarm again", sides -> sides.imported(Arrival.Phase.DONE, "m2")));
+                row("db: was moved, but is running in the swarm again", sides -> sides.imported(Arrival.Phase.DONE, "m2")));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -89,21 +89,21 @@ class ImportPlanTest {
 
     static Stream<Arguments> risks() {
         return Stream.of(
-                row("node h1 has no agent of Mure", sides -> sides.nodes.removeFirst()),
+                row("node h1 has no Mure agent", sides -> sides.nodes.removeFirst()),
                 row("mure node update --availability drain h1",
                         sides -> sides.swarmNodes.set(0,
                                 new SwarmNode("s1", "h1", true, "drain", List.of(), List.of()))),
-                row("does not have TaskTemplate.ContainerSpec.Privileges",
+                row("does not support TaskTemplate.ContainerSpec.Privileges",
                         sides -> sides.container("Privileges", "{NoNewPrivileges: true}")),
-                row("its volume at /data has no name", sides -> sides.volume("")),
-                row("does not say which node has volume data", sides -> sides.service("db").volume("data")),
-                row("is filled in otherwise", sides -> sides.volume("data-{{.Node.ID}}")),
-                row("is filled in otherwise", sides -> sides.volume("data-{{.Task.Slot}}").tasks("running", "", "s2")),
-                row("is filled in otherwise",
+                row("its volume at /data is anonymous", sides -> sides.volume("")),
+                row("it is unknown which node has volume data", sides -> sides.service("db").volume("data")),
+                row("expands differently", sides -> sides.volume("data-{{.Node.ID}}")),
+                row("expands differently", sides -> sides.volume("data-{{.Task.Slot}}").tasks("running", "", "s2")),
+                row("expands differently",
                         sides -> sides.volume("data-{{.Node.Hostname}}").nodes.get(1).setName("other")),
                 row("several slots share a node",
                         sides -> sides.service("db", "s1", "s2", "s1").volume("data-{{.Task.Slot}}")),
-                row("config key is in Mure already",
+                row("config key already exists in Mure",
                         sides -> sides.file("Config").ownConfigs.put("key", ByteString.copyFromUtf8("other"))));
     }
 

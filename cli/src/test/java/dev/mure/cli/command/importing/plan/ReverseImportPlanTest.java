@@ -96,6 +96,6 @@ class ReverseImportPlanTest {
     @Test
     void startsNoTaskBesideOneThatStillWrites() {
         sides.volume("data").parked(true, "s2").tasks("running", "s2");
-        assertThat(next()).isEqualTo(new PlacementRestorer.Wait("db: its earlier tasks in the swarm have not ended"));
+        assertThat(next()).isEqualTo(new PlacementRestorer.Wait("db: its earlier tasks in the swarm have not stopped"));
     }
 }

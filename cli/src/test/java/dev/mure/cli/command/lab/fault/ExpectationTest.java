@@ -45,7 +45,7 @@ class ExpectationTest {
         NodeCondition crashed = new NodeCondition("m2", true, RunState.CRASHED, Set.of(), Duration.ZERO, false);
 
         assertThat(unseen(List.of(node("m1"), crashed), "m1")).containsExactly(
-                "nobody leads and no write is acknowledged: that takes 2 of 2 managers", "m2 does not end by itself");
+                "there is no leader and no write is acknowledged: quorum is 2 of 2 managers", "m2 does not exit unexpectedly");
     }
 
     @Test
@@ -55,7 +55,7 @@ class ExpectationTest {
                 new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
 
         assertThat(unseen(List.of(full, node("m2"), node("m3")), "m2"))
-                .containsExactly("m1 ends as soon as its log has to grow");
+                .containsExactly("m1 exits as soon as its log has to grow");
         assertThat(unseen(List.of(alsoCutOff, node("m2", "m1"), node("m3", "m1")), "m2")).isEmpty();
     }
 

@@ -26,6 +26,17 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
+      <artifactId>mure-client</artifactId>
+      <exclusions>
+        <!-- The CLI needs only the transport package. -->
+        <exclusion>
+          <groupId>io.grpc</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
       <artifactId>mure-features</artifactId>
     </dependency>
     <dependency>

@@ -33,10 +33,15 @@
       <artifactId>gson</artifactId>
     </dependency>
     <dependency>
-      <!-- Only needed as the return type of control(). The testkit provides it; the CLI does not use it. -->
       <groupId>dev.mure</groupId>
       <artifactId>mure-client</artifactId>
-      <optional>true</optional>
+      <exclusions>
+        <!-- The lab needs only the transport package. control() needs gRPC too, which the testkit brings. -->
+        <exclusion>
+          <groupId>io.grpc</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What {@code mure swarm client-certificate} writes: the client's certificate, the cluster's root, the key. */
+/** The file that {@code mure swarm client-certificate} writes: client certificate, root certificate and key. */
 final class CertificateFile {
 
     private static final Pattern BLOCK =
@@ -34,46 +34,46 @@ final class CertificateFile {
     private final Path path;
     private Content content;
 
-    /** The file at one time. */
+    /** One version of the file. */
     record Content(String text, ChannelCredentials credentials, Instant expires) {
-        /** Without the key. */
+        /** Omits the private key. */
         @Override
         public String toString() {
-            return "good until " + expires;
+            return "valid until " + expires;
         }
     }
 
     CertificateFile(Path path) {
         this.path = path;
         try {
-            content = parse(text());
+            content = parse(read());
         } catch (IOException | CertificateException e) {
-            throw new IllegalArgumentException("the client certificate " + path + " can't be used (" + reason(e)
-                    + "): have one made with 'mure swarm client-certificate -o FILE NAME'", e);
+            throw new IllegalArgumentException("the client certificate " + path + " cannot be used (" + reason(e)
+                    + "): create one with 'mure swarm client-certificate -o FILE NAME'", e);
         }
     }
 
-    /** Looks at the file each time, so that a renewal needs no restart. */
+    /** Rereads the file on every call, so that a renewal needs no restart. */
     synchronized Content current() {
         try {
-            String text = text();
+            String text = read();
             if (!text.equals(content.text())) {
                 content = parse(text);
             }
         } catch (IOException | CertificateException e) {
-            // Somebody may be copying a new one there. The last one serves as long as it is good.
+            // The file may be in the middle of being replaced. Use the previous content while it is valid.
         }
         if (Instant.now().isAfter(content.expires())) {
-            throw Status.UNAUTHENTICATED.withDescription("the client certificate " + path + " has expired on "
-                    + content.expires() + ": have another made with 'mure swarm client-certificate'")
+            throw Status.UNAUTHENTICATED.withDescription("the client certificate " + path + " expired on "
+                    + content.expires() + ": create a new one with 'mure swarm client-certificate'")
                     .asRuntimeException();
         }
         return content;
     }
 
-    private String text() throws IOException {
+    private String read() throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
-            // PEM is ASCII, and so is UTF-16 without its zeros, which is how PowerShell saves what a command prints.
+            // PEM is ASCII. Dropping NUL bytes also decodes UTF-16, in which PowerShell saves redirected output.
             return new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1).replace("\0", "");
         }
     }
@@ -85,25 +85,25 @@ final class CertificateFile {
             (block.group(1).equals("CERTIFICATE") ? certificates : keys).add(block.group());
         }
         if (certificates.size() < 2 || keys.size() != 1) {
-            throw new CertificateException("expected a certificate, the cluster's root and a private key in it");
+            throw new CertificateException("expected a certificate, the cluster's root and a private key");
         }
-        requireKey(keys.get(0));
-        List<String> own = certificates.subList(0, 1);
+        validateKey(keys.get(0));
+        List<String> leaf = certificates.subList(0, 1);
         X509Certificate certificate =
-                (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(stream(own));
+                (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(stream(leaf));
         return new Content(text, TlsChannelCredentials.newBuilder()
-                .keyManager(stream(own), stream(keys))
+                .keyManager(stream(leaf), stream(keys))
                 .trustManager(stream(certificates.subList(1, certificates.size())))
                 .build(), certificate.getNotAfter().toInstant());
     }
 
-    /** gRPC would say so at the first call, and in other words. */
-    private static void requireKey(String block) throws CertificateException {
+    /** Otherwise gRPC would report a bad key only at the first call, and less clearly. */
+    private static void validateKey(String block) throws CertificateException {
         try {
             byte[] der = Base64.getMimeDecoder().decode(block.split("-----")[2]);
             KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new CertificateException("its private key is damaged", e);
+            throw new CertificateException("its private key is malformed", e);
         }
     }
 

@@ -4,6 +4,9 @@ import com.google.protobuf.DescriptorProtos;
 import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RetryBudget;
 import dev.mure.v1.Answerer;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterRequest;
@@ -23,78 +26,115 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Calls that go on with the next manager. What may be repeated, and how, the schema says. */
-record Failover(Managers managers, Duration timeout, boolean repeats) {
+/** Runs gRPC calls under the shared {@link Retries} policy. The schema determines which calls may be retried. */
+record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
 
-    /** After so long a watch moves on: a manager that is cut off from the others is as quiet as a cluster in which nothing happens. */
-    private static final Duration QUIET = Duration.ofSeconds(10);
-    /** Between two streams, so that those which break at once keep nobody busy. */
-    private static final long PAUSE_MILLIS = 20;
-    private static final Status NOBODY = Status.UNAVAILABLE.withDescription("no manager could answer");
-    private static final Status IN_DOUBT = Status.UNKNOWN
-            .withDescription("the change may have been made or not: look before you repeat it");
+    /** An idle watch moves to the next manager, because a partitioned manager is as quiet as an idle cluster. */
+    private static final Duration WATCH_IDLE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Status NO_MANAGER = Status.UNAVAILABLE.withDescription("no manager is available");
+    private static final Status OUTCOME_UNKNOWN =
+            Status.UNKNOWN.withDescription("the change may or may not have been made: check before you retry");
+    private static final Status UNTRUSTED = Status.UNAUTHENTICATED.withDescription("the client certificate is from"
+            + " another cluster, or from before a root rotation: create a new one with 'mure swarm client-certificate'");
 
-    static Deadline in(Duration time) {
+    static Deadline deadlineAfter(Duration time) {
         return Deadline.after(TimeUnit.NANOSECONDS.convert(time), TimeUnit.NANOSECONDS);
     }
 
-    /** The end of what is to have none. */
-    static Deadline never() {
-        return in(ChronoUnit.FOREVER.getDuration());
+    static Deadline noDeadline() {
+        return deadlineAfter(ChronoUnit.FOREVER.getDuration());
     }
 
-    /** Calls a method that answers once. */
-    <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline end) {
-        DescriptorProtos.MethodOptions rules = rules(method);
-        boolean changes = rules.getIdempotencyLevel() == IdempotencyLevel.IDEMPOTENCY_UNKNOWN;
-        boolean aboutOne = rules.getExtension(MethodOptions.answerer) == Answerer.ANSWERER_ASKED;
-        if (aboutOne && managers.count() > 1) {
+    static Duration remaining(Deadline deadline) {
+        return Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
+    }
+
+    /** Calls a unary method. */
+    <Q, R> R call(MethodDescriptor<Q, R> method, Q request, Deadline callerDeadline) {
+        DescriptorProtos.MethodOptions options = options(method);
+        boolean write = options.getIdempotencyLevel() == IdempotencyLevel.IDEMPOTENCY_UNKNOWN;
+        boolean managerLocal = options.getExtension(MethodOptions.answerer) == Answerer.ANSWERER_ASKED;
+        if (managerLocal && managers.size() > 1) {
             throw Status.FAILED_PRECONDITION.withDescription(method.getBareMethodName()
-                    + " is about one manager, and this client knows several: make one that knows only that one")
+                    + " applies to one manager, but this client has several: create a client for only that manager")
                     .asRuntimeException();
         }
-        Deadline deadline = end.minimum(in(timeout));
-        Q first = repeats ? withId(request, Failover::name) : request;
-        Q again = repeats ? withId(first, id -> date(id, deadline)) : request;
-        Tries tries = new Tries(managers, deadline, repeats && !(aboutOne && changes));
-        return tries.untilAnswered(managers.preferred(), changes ? IN_DOUBT : NOBODY, (manager, until) -> {
-            R answer = manager.call(method, tries.isRepetition() ? again : first, until);
-            managers.prefer(manager);
-            return answer;
-        });
+        Deadline deadline = callerDeadline.minimum(deadlineAfter(timeout));
+        Q first = retryEnabled ? withRequestId(request, Failover::assignId) : request;
+        Q retried = retryEnabled ? withRequestId(first, id -> assignFirstIndex(id, deadline)) : request;
+        Retries<ManagerTransport> retries = managers.newRetries(timeout);
+        R response = run(retries, retryEnabled && !(managerLocal && write), deadline,
+                write ? OUTCOME_UNKNOWN : NO_MANAGER,
+                (manager, attemptDeadline, isRetry) -> manager.call(method, isRetry ? retried : first, attemptDeadline));
+        retries.onSuccess();
+        return response;
     }
 
-    private static DescriptorProtos.MethodOptions rules(MethodDescriptor<?, ?> method) {
+    private interface Attempt<T> {
+        T run(ManagerTransport manager, Deadline deadline, boolean isRetry);
+    }
+
+    /** @param exhausted the status to throw at the deadline */
+    private <T> T run(Retries<ManagerTransport> retries, boolean mayRetry, Deadline deadline, Status exhausted,
+            Attempt<T> attempt) {
+        // Throws if the call is already cancelled.
+        managers.sleep(Duration.ZERO);
+        if (!mayRetry) {
+            return attempt.run(retries.manager(), deadline, false);
+        }
+        retries.setBudget(RetryBudget.waitForReady(remaining(deadline)));
+        AttemptFailures failures = new AttemptFailures();
+        while (true) {
+            ManagerTransport manager = retries.manager();
+            try {
+                return attempt.run(manager, deadlineAfter(retries.attemptTimeout()), !failures.isEmpty());
+            } catch (StatusRuntimeException e) {
+                FailureKind kind = Failures.kind(e);
+                if (kind == FailureKind.PERMANENT) {
+                    throw e;
+                }
+                failures.record(manager, e, deadline.isExpired());
+                if (failures.countUntrustedServers() == managers.size()) {
+                    throw failures.summarize(UNTRUSTED, e);
+                }
+                if (!retries.shouldRetry(kind)) {
+                    throw failures.summarize(exhausted, e);
+                }
+            }
+        }
+    }
+
+    private static DescriptorProtos.MethodOptions options(MethodDescriptor<?, ?> method) {
         return method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema
                 ? schema.getMethodDescriptor().getOptions()
                 : DescriptorProtos.MethodOptions.getDefaultInstance();
     }
 
-    private static void name(RequestId.Builder id) {
+    private static void assignId(RequestId.Builder id) {
         if (id.getId().isEmpty()) {
             id.setId(UUID.randomUUID().toString());
         }
     }
 
-    /** By the index of before the first try, managers know a repetition whose answer they may have forgotten. */
-    private void date(RequestId.Builder id, Deadline deadline) {
+    /** The state index from before the first attempt lets managers detect a retry whose id they may have evicted. */
+    private void assignFirstIndex(RequestId.Builder id, Deadline deadline) {
         if (id.getFirstIndex() == 0) {
-            id.setFirstIndex(Math.max(1, index(deadline)));
+            id.setFirstIndex(Math.max(1, currentIndex(deadline)));
         }
     }
 
-    /** The state index of now. Not a stale one: that of a manager that has long been cut off would have the repetition refused. */
-    long index(Deadline deadline) {
+    /** A linearizable read: the stale index of a partitioned manager would get a retry rejected. */
+    long currentIndex(Deadline deadline) {
         return call(ControlGrpc.getGetClusterMethod(), GetClusterRequest.getDefaultInstance(), deadline).getIndex();
     }
 
-    /** A request that has no place for an id stays as it is. */
+    /** Returns a request without a request id field unchanged. */
     @SuppressWarnings("unchecked") // A builder builds its own type.
-    private static <Q> Q withId(Q request, Consumer<RequestId.Builder> change) {
+    private static <Q> Q withRequestId(Q request, Consumer<RequestId.Builder> change) {
         if (request instanceof Message message) {
             FieldDescriptor field = message.getDescriptorForType().findFieldByName("request");
-            if (field != null && message.getField(field) instanceof RequestId given) {
-                RequestId.Builder id = given.toBuilder();
+            if (field != null && message.getField(field) instanceof RequestId current) {
+                RequestId.Builder id = current.toBuilder();
                 change.accept(id);
                 return (Q) message.toBuilder().setField(field, id.build()).build();
             }
@@ -102,59 +142,63 @@ record Failover(Managers managers, Duration timeout, boolean repeats) {
         return request;
     }
 
-    /** A stream that has begun well; without a first answer it has ended too. */
-    private record Opened<R>(Manager manager, Manager.Answers<R> answers, @Nullable R first) {}
+    /** An established stream and its first message, which is null if the stream is empty. */
+    private record OpenStream<R>(ManagerTransport.Responses<R> responses, @Nullable R first) {}
 
     /**
-     * Reads a stream. Watches go on at the next manager where they were, other streams only as long as nothing has come.
+     * Reads a server stream. Watches resume at the next manager; other streams are retried only until their first
+     * message.
      *
-     * @return the answer that was enough; none if the stream ended before
+     * @return the first message that satisfies {@code until}; empty if the stream ended before
      */
-    <Q, R> Optional<R> read(MethodDescriptor<Q, R> method, Q request, Deadline end, Predicate<R> enough) {
-        boolean resumes = repeats && Watches.isOne(request);
-        Q rest = request;
-        Manager manager = managers.preferred();
+    <Q, R> Optional<R> read(MethodDescriptor<Q, R> method, Q request, Deadline deadline, Predicate<R> until) {
+        boolean resumable = retryEnabled && Watches.isWatch(request);
+        Q resumeRequest = request;
+        Retries<ManagerTransport> retries = managers.newRetries(timeout);
         while (true) {
-            Opened<R> stream = open(method, rest, manager, end);
-            try (Manager.Answers<R> answers = stream.answers()) {
-                R answer = stream.first();
-                Deadline quiet = in(QUIET);
+            OpenStream<R> stream = open(method, resumeRequest, retries, deadline);
+            retries.onMessage();
+            try (ManagerTransport.Responses<R> responses = stream.responses()) {
+                R response = stream.first();
+                Deadline idle = deadlineAfter(WATCH_IDLE_TIMEOUT);
                 while (true) {
-                    if (answer == null || enough.test(answer)) {
-                        return Optional.ofNullable(answer);
+                    if (response == null || until.test(response)) {
+                        return Optional.ofNullable(response);
                     }
-                    rest = Watches.after(rest, answer);
-                    if (!Watches.isStale(answer)) {
-                        quiet = in(QUIET);
+                    resumeRequest = Watches.resumeAfter(resumeRequest, response);
+                    if (!Watches.isStale(response)) {
+                        idle = deadlineAfter(WATCH_IDLE_TIMEOUT);
                     }
                     try {
-                        answer = answers.next(resumes ? end.minimum(quiet) : end);
+                        response = responses.next(resumable ? deadline.minimum(idle) : deadline);
                     } catch (StatusRuntimeException e) {
-                        if (!resumes || !Failures.mayPass(e) || end.isExpired()) {
+                        if (!resumable || deadline.isExpired() || !retries.shouldRetry(Failures.kind(e))) {
                             throw e;
                         }
                         break;
                     }
                 }
             }
-            managers.pause(PAUSE_MILLIS);
-            manager = managers.after(stream.manager());
         }
     }
 
-    private <Q, R> Opened<R> open(MethodDescriptor<Q, R> method, Q request, Manager first, Deadline end) {
-        Deadline deadline = in(timeout);
-        Status inVain =
-                end.isBefore(deadline) ? Status.DEADLINE_EXCEEDED.withDescription("no answer in time") : NOBODY;
-        return new Tries(managers, deadline.minimum(end), repeats).untilAnswered(first, inVain, (manager, until) -> {
-            Manager.Answers<R> answers = manager.open(method, request);
-            try {
-                // Only watches answer at once.
-                return new Opened<>(manager, answers, answers.next(Watches.isOne(request) ? until : end));
-            } catch (RuntimeException e) {
-                answers.close();
-                throw e;
-            }
-        });
+    private <Q, R> OpenStream<R> open(MethodDescriptor<Q, R> method, Q request, Retries<ManagerTransport> retries,
+            Deadline streamDeadline) {
+        Deadline openDeadline = deadlineAfter(timeout);
+        Status exhausted = streamDeadline.isBefore(openDeadline)
+                ? Status.DEADLINE_EXCEEDED.withDescription("timed out")
+                : NO_MANAGER;
+        return run(retries, retryEnabled, openDeadline.minimum(streamDeadline), exhausted,
+                (manager, attemptDeadline, isRetry) -> {
+                    ManagerTransport.Responses<R> responses = manager.open(method, request);
+                    try {
+                        // Only watches send their first message immediately.
+                        return new OpenStream<>(responses,
+                                responses.next(Watches.isWatch(request) ? attemptDeadline : streamDeadline));
+                    } catch (RuntimeException e) {
+                        responses.close();
+                        throw e;
+                    }
+                });
     }
 }

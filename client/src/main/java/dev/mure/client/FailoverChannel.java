@@ -20,11 +20,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** {@link Failover} for gRPC's stubs. A call has a thread as long as it lasts. */
+/** Adapts {@link Failover} to gRPC stubs. Each call occupies a thread for its duration. */
 final class FailoverChannel extends Channel {
 
-    private static final ExecutorService THREADS = Executors.newCachedThreadPool(work -> {
-        Thread thread = new Thread(work, "mure-client");
+    private static final ExecutorService EXECUTOR = Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "mure-client");
         thread.setDaemon(true);
         return thread;
     });
@@ -37,50 +37,50 @@ final class FailoverChannel extends Channel {
 
     @Override
     public String authority() {
-        return GrpcManager.SERVER_NAME;
+        return GrpcTransport.SERVER_NAME;
     }
 
     @Override
     public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-        Deadline end = Objects.requireNonNullElseGet(options.getDeadline(), Failover::never);
+        Deadline deadline = Objects.requireNonNullElseGet(options.getDeadline(), Failover::noDeadline);
         if (method.getType().clientSendsOneMessage()) {
-            return new Call<>(method, end, Objects.requireNonNullElse(options.getExecutor(), THREADS));
+            return new Call<>(method, deadline, Objects.requireNonNullElse(options.getExecutor(), EXECUTOR));
         }
-        // What was typed into a command can't be repeated. So it begins at a manager that has just answered.
-        failover.index(end);
+        // The input of a bidirectional call cannot be replayed, so start at a manager that has just responded.
+        failover.currentIndex(deadline);
         return failover.managers().preferred().duplex(method, options);
     }
 
     private final class Call<Q, R> extends ClientCall<Q, R> {
         private final MethodDescriptor<Q, R> method;
-        private final Deadline end;
+        private final Deadline deadline;
         private final Executor callbacks;
         private final Context context = Context.current();
         private final Context.CancellationListener cancellation =
                 cancelled -> close(Contexts.statusFromCancelled(cancelled), null);
-        private final FutureTask<Boolean> work = new FutureTask<>(this::run, true);
-        /** Answers that the caller has asked for and not got. */
-        private final Semaphore wanted = new Semaphore(0);
-        /** Null before the start and after the end. */
+        private final FutureTask<Boolean> task = new FutureTask<>(this::run, true);
+        /** Number of messages that the caller has requested but not yet received. */
+        private final Semaphore demand = new Semaphore(0);
+        /** Null before the call starts and after it closes. */
         private ClientCall.@Nullable Listener<R> listener;
         private @Nullable Q request;
 
-        Call(MethodDescriptor<Q, R> method, Deadline end, Executor executor) {
+        Call(MethodDescriptor<Q, R> method, Deadline deadline, Executor executor) {
             this.method = method;
-            this.end = end;
+            this.deadline = deadline;
             callbacks = context.fixedContextExecutor(MoreExecutors.newSequentialExecutor(executor));
         }
 
         @Override
         public synchronized void start(ClientCall.Listener<R> listener, Metadata headers) {
             this.listener = listener;
-            tell(caller -> caller.onHeaders(new Metadata()));
-            context.addListener(cancellation, THREADS);
+            notifyListener(current -> current.onHeaders(new Metadata()));
+            context.addListener(cancellation, EXECUTOR);
         }
 
         @Override
         public synchronized void request(int count) {
-            wanted.release(Math.min(count, Integer.MAX_VALUE - wanted.availablePermits()));
+            demand.release(Math.min(count, Integer.MAX_VALUE - demand.availablePermits()));
         }
 
         @Override
@@ -90,7 +90,7 @@ final class FailoverChannel extends Channel {
 
         @Override
         public void halfClose() {
-            THREADS.execute(work);
+            EXECUTOR.execute(task);
         }
 
         @Override
@@ -102,10 +102,10 @@ final class FailoverChannel extends Channel {
             try {
                 Q sent = Objects.requireNonNull(request, "no request was sent");
                 if (method.getType().serverSendsOneMessage()) {
-                    deliver(failover.call(method, sent, end));
+                    deliver(failover.call(method, sent, deadline));
                 } else {
-                    failover.read(method, sent, end, answer -> {
-                        deliver(answer);
+                    failover.read(method, sent, deadline, response -> {
+                        deliver(response);
                         return false;
                     });
                 }
@@ -115,38 +115,38 @@ final class FailoverChannel extends Channel {
             }
         }
 
-        private void deliver(R answer) {
+        private void deliver(R response) {
             try {
-                if (!wanted.tryAcquire(end.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
-                    throw Status.DEADLINE_EXCEEDED.withDescription("not read in time").asRuntimeException();
+                if (!demand.tryAcquire(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
+                    throw Status.DEADLINE_EXCEEDED.withDescription("timed out waiting for the caller to read").asRuntimeException();
                 }
             } catch (InterruptedException e) {
                 throw Failures.interrupted();
             }
-            tell(caller -> caller.onMessage(answer));
+            notifyListener(current -> current.onMessage(response));
         }
 
-        private synchronized void tell(Consumer<ClientCall.Listener<R>> news) {
-            ClientCall.Listener<R> caller = listener;
-            if (caller != null) {
+        private synchronized void notifyListener(Consumer<ClientCall.Listener<R>> callback) {
+            ClientCall.Listener<R> current = listener;
+            if (current != null) {
                 callbacks.execute(() -> {
                     try {
-                        news.accept(caller);
+                        callback.accept(current);
                     } catch (RuntimeException e) {
-                        cancel("the caller failed to take an answer", e);
+                        cancel("the listener threw an exception", e);
                     }
                 });
             }
         }
 
         private synchronized void close(Status status, @Nullable Metadata trailers) {
-            ClientCall.Listener<R> caller = listener;
+            ClientCall.Listener<R> current = listener;
             listener = null;
-            if (caller != null) {
-                callbacks.execute(() -> caller.onClose(status, trailers == null ? new Metadata() : trailers));
+            if (current != null) {
+                callbacks.execute(() -> current.onClose(status, trailers == null ? new Metadata() : trailers));
             }
             context.removeListener(cancellation);
-            work.cancel(true);
+            task.cancel(true);
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.client;
 
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.Event;
@@ -27,14 +28,16 @@ import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The Control API of a cluster. A killed manager or an election only delays a call: it goes on with the next manager, and a change is made
- * once however often it has to be sent.
+ * A client of the Control API. A dead manager or an election only delays a call: it is retried at the next manager, and
+ * a change is applied once no matter how often it is sent.
  *
  * <pre>{@code
  * try (MureClient mure = MureClient.connect(Path.of("deploy.pem"), List.of("manager1", "manager2", "manager3"))) {
@@ -43,12 +46,13 @@ import java.util.function.UnaryOperator;
  * }</pre>
  *
  * <p>
- * Whatever fails is a {@link StatusRuntimeException}. When no manager could answer in time it is UNAVAILABLE, or UNKNOWN if a change was sent
- * and may have been made. Interrupting the thread or closing the client ends a call as CANCELLED. One client serves all threads of a program.
+ * Every failure is a {@link StatusRuntimeException}. If no manager responds in time, its code is UNAVAILABLE, or
+ * UNKNOWN if a change was sent and may have been made. Interrupting the thread or closing the client ends a call with
+ * CANCELLED. The client is thread-safe.
  */
 public final class MureClient implements AutoCloseable {
 
-    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
 
     private final Failover failover;
 
@@ -56,62 +60,80 @@ public final class MureClient implements AutoCloseable {
         this.failover = failover;
     }
 
-    static MureClient of(List<? extends Manager> managers) {
-        return new MureClient(new Failover(new Managers(managers), TIMEOUT, true));
+    static MureClient of(List<? extends ManagerTransport> managers) {
+        return new MureClient(new Failover(new ManagerPool(managers), DEFAULT_TIMEOUT, true));
     }
 
     /**
-     * A client on any machine. Connections are made when they are needed.
+     * Creates a client that works on any host. It connects on demand.
      *
-     * @param certificate what {@code mure swarm client-certificate} wrote; a renewed one is used from the next call on
+     * @param certificate the file written by {@code mure swarm client-certificate}; a renewal applies from the next
+     * call
      * @param managers each {@code HOST:PORT}, or {@code HOST} for port 7370
      */
     public static MureClient connect(Path certificate, List<String> managers) {
         CertificateFile file = new CertificateFile(certificate);
-        return of(managers.stream().map(address -> new GrpcManager(address, file)).toList());
+        return of(managers.stream().map(address -> new GrpcTransport(address, file)).toList());
     }
 
     /**
-     * A client of managers on this machine. It needs no certificate, and keeps nothing open between calls.
+     * Creates a client of managers on this host. It needs no certificate, and keeps no connection open between calls.
      *
-     * @param sockets the {@code mure.sock} of each
+     * @param sockets the {@code mure.sock} of each manager
      */
     public static MureClient local(List<Path> sockets) {
-        return of(sockets.stream().map(SocketManager::new).toList());
-    }
-
-    /** The same client, looking so long for a manager that answers; a minute otherwise. Closing either closes both. */
-    public MureClient withPatience(Duration timeout) {
-        if (timeout.isNegative() || timeout.isZero()) {
-            throw new IllegalArgumentException("patience: " + timeout + " (expected: more than 0)");
-        }
-        return new MureClient(new Failover(failover.managers(), timeout, failover.repeats()));
+        return of(sockets.stream().map(SocketTransport::new).toList());
     }
 
     /**
-     * The same client, sending each request once and as it is, to one manager, and failing as that try does. At a socket a failure that is no
-     * answer of the manager has an {@link IOException} as its cause. Closing either closes both.
+     * Returns a view of this client that retries each call for the given time instead of one minute. Closing either
+     * closes both.
      */
-    public MureClient withoutRepeats() {
+    public MureClient withTimeout(Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("timeout: " + timeout + " (expected: more than 0)");
+        }
+        return new MureClient(new Failover(failover.managers(), timeout, failover.retryEnabled()));
+    }
+
+    /**
+     * Returns a view of this client that sends each request once, unmodified, to one manager. At a socket, a failure
+     * that is not a response of the manager has an {@link IOException} as its cause. Closing either closes both.
+     */
+    public MureClient withoutRetries() {
         return new MureClient(new Failover(failover.managers(), failover.timeout(), false));
     }
 
-    /** Every method of the API. Request ids are filled in. */
+    /** @deprecated use {@link #withTimeout} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // Its annotation is not a dependency of this library.
+    public MureClient withPatience(Duration timeout) {
+        return withTimeout(timeout);
+    }
+
+    /** @deprecated use {@link #withoutRetries} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // Its annotation is not a dependency of this library.
+    public MureClient withoutRepeats() {
+        return withoutRetries();
+    }
+
+    /** Returns a stub with every method of the API. Request ids are filled in automatically. */
     public ControlGrpc.ControlBlockingStub control() {
         return ControlGrpc.newBlockingStub(channel());
     }
 
-    /** For stubs of other kinds. Of their options deadline and executor count. */
+    /** Returns a channel for other kinds of stubs. Of the call options, it honors the deadline and the executor. */
     public Channel channel() {
         return new FailoverChannel(failover);
     }
 
-    /** Creates a service and returns its id. Its tasks follow. */
+    /** Creates a service and returns its id. Its tasks start asynchronously. */
     public String create(ServiceSpec spec) {
         return control().createService(CreateServiceRequest.newBuilder().setSpec(spec).build()).getId();
     }
 
-    /** Reads a service, changes its spec and writes it back. ABORTED if somebody else has changed it in between. */
+    /** Reads a service, changes its spec and writes it back. Throws ABORTED after a concurrent change. */
     public UpdateServiceResponse update(String service, UnaryOperator<ServiceSpec> change) {
         ServiceView view = service(service);
         return control().updateService(UpdateServiceRequest.newBuilder()
@@ -121,7 +143,7 @@ public final class MureClient implements AutoCloseable {
                 .build());
     }
 
-    /** An {@link #update} of nothing but the image. */
+    /** Runs an {@link #update} that changes only the image. */
     public UpdateServiceResponse updateImage(String service, String image) {
         return update(service, spec -> {
             ServiceSpec.Builder changed = spec.toBuilder();
@@ -130,56 +152,57 @@ public final class MureClient implements AutoCloseable {
         });
     }
 
-    /** Goes back to the newest stable revision other than the current one. */
+    /** Rolls back to the newest stable revision other than the current one. */
     public RollbackServiceResponse rollback(String service) {
         return control().rollbackService(RollbackServiceRequest.newBuilder().setService(service).build());
     }
 
-    /** Removes a service. Its tasks follow. */
+    /** Removes a service. Its tasks stop asynchronously. */
     public void remove(String service) {
         control().removeService(RemoveServiceRequest.newBuilder().setService(service).build());
     }
 
-    /** A service by name or id. */
+    /** Returns a service by name or id. */
     public ServiceView service(String service) {
         return control().getService(GetServiceRequest.newBuilder().setService(service).build()).getService();
     }
 
-    /** All services, by name. */
+    /** Returns all services, ordered by name. */
     public List<ServiceView> services() {
         return control().listServices(ListServicesRequest.getDefaultInstance()).getServicesList();
     }
 
-    /** The tasks of those services, or of all. */
+    /** Returns the tasks of the given services, or all tasks if none are given. */
     public List<TaskView> tasks(String... services) {
         return control().listTasks(ListTasksRequest.newBuilder().addAllServices(List.of(services)).build())
                 .getTasksList();
     }
 
-    /** All nodes, by name. */
+    /** Returns all nodes, ordered by name. */
     public List<NodeView> nodes() {
         return control().listNodes(ListNodesRequest.getDefaultInstance()).getNodesList();
     }
 
     /**
-     * Waits until the rollout of an update has come to rest. DEADLINE_EXCEEDED after the limit; the rollout goes on then.
+     * Waits until the rollout of an update completes, pauses or is replaced. Throws DEADLINE_EXCEEDED after the
+     * timeout; the rollout then continues.
      *
-     * @param observer sees the service on the way
+     * @param observer receives each progress update
      */
-    public RolloutEnd awaitRollout(UpdateServiceResponse update, Duration limit, Consumer<ServiceProgress> observer) {
-        return awaitRollout(update.getId(), update.getIndex(), update.getRevision(), limit, observer);
+    public RolloutEnd awaitRollout(UpdateServiceResponse update, Duration timeout, Consumer<ServiceProgress> observer) {
+        return awaitRollout(update.getId(), update.getIndex(), update.getRevision(), timeout, observer);
     }
 
-    /** The same for a rollback, which is completed when the service is back. */
-    public RolloutEnd awaitRollout(RollbackServiceResponse rollback, Duration limit,
+    /** Waits for a rollback, which counts as completed when the service runs the earlier revision. */
+    public RolloutEnd awaitRollout(RollbackServiceResponse rollback, Duration timeout,
             Consumer<ServiceProgress> observer) {
-        return awaitRollout(rollback.getId(), rollback.getIndex(), rollback.getRevision(), limit, observer);
+        return awaitRollout(rollback.getId(), rollback.getIndex(), rollback.getRevision(), timeout, observer);
     }
 
-    private RolloutEnd awaitRollout(String service, long index, long revision, Duration limit,
+    private RolloutEnd awaitRollout(String service, long index, long revision, Duration timeout,
             Consumer<ServiceProgress> observer) {
         WatchServiceRequest request = WatchServiceRequest.newBuilder().setService(service).setMinIndex(index).build();
-        ServiceProgress last = followService(request, limit, progress -> {
+        ServiceProgress last = followService(request, timeout, progress -> {
             observer.accept(progress);
             return RolloutEnd.of(progress.getService(), revision).isPresent();
         });
@@ -187,49 +210,53 @@ public final class MureClient implements AutoCloseable {
     }
 
     /**
-     * Looks at a service with its tasks, now and after each change, and never at an older state than before. DEADLINE_EXCEEDED after the limit,
-     * NOT_FOUND when the service is removed.
+     * Watches a service and its tasks: the current state, then each change, and never an older state than before.
+     * Throws DEADLINE_EXCEEDED after the timeout, and NOT_FOUND if the service is removed.
      *
-     * @return what the condition first held for
+     * @return the first state that satisfies the condition
      */
-    public ServiceProgress followService(String service, Duration limit, Predicate<ServiceProgress> until) {
-        return followService(WatchServiceRequest.newBuilder().setService(service).build(), limit, until);
+    public ServiceProgress followService(String service, Duration timeout, Predicate<ServiceProgress> until) {
+        return followService(WatchServiceRequest.newBuilder().setService(service).build(), timeout, until);
     }
 
-    /** The same with all that a request can say. */
-    public ServiceProgress followService(WatchServiceRequest request, Duration limit,
+    /** Watches a service with all options of the request. */
+    public ServiceProgress followService(WatchServiceRequest request, Duration timeout,
             Predicate<ServiceProgress> until) {
-        return failover.read(ControlGrpc.getWatchServiceMethod(), request, Failover.in(limit), until)
+        return failover.read(ControlGrpc.getWatchServiceMethod(), request, Failover.deadlineAfter(timeout), until)
                 .orElseThrow(() -> Status.NOT_FOUND.withDescription("service " + request.getService() + " was removed")
                         .asRuntimeException());
     }
 
     /**
-     * Looks at all services and nodes, now and about once a second. Each look is whole, ordered by name; while no manager knows a leader it
-     * says {@code stale}. DEADLINE_EXCEEDED after the limit.
+     * Watches all services and nodes: the current state, then about one update per second. Each state is complete and
+     * ordered by name, and is marked {@code stale} while no manager has a leader. Throws DEADLINE_EXCEEDED after the
+     * timeout.
      *
-     * @return what the condition first held for
+     * @return the first state that satisfies the condition
      */
-    public WatchClusterResponse followCluster(Duration limit, Predicate<WatchClusterResponse> until) {
-        ClusterPicture picture = new ClusterPicture();
+    public WatchClusterResponse followCluster(Duration timeout, Predicate<WatchClusterResponse> until) {
+        AtomicReference<ClusterSnapshot> snapshot =
+                new AtomicReference<>(ClusterSnapshot.empty(Comparator.naturalOrder()));
         return failover.read(ControlGrpc.getWatchClusterMethod(), WatchClusterRequest.getDefaultInstance(),
-                Failover.in(limit), changes -> {
-                    picture.add(changes);
-                    return !changes.getMore() && until.test(picture.whole());
+                Failover.deadlineAfter(timeout), changes -> {
+                    snapshot.set(snapshot.get().apply(changes));
+                    return !changes.getMore() && until.test(snapshot.get().message());
                 })
-                .map(last -> picture.whole())
+                .map(last -> snapshot.get().message())
                 .orElseThrow(() -> Status.UNAVAILABLE.withDescription("the watch has ended").asRuntimeException());
     }
 
-    /** Hands over events in their order, each once. Returns at the request's {@code until}; without one it goes on until it is cancelled. */
-    public void followEvents(WatchEventsRequest request, Consumer<Event> taker) {
-        failover.read(ControlGrpc.getWatchEventsMethod(), request, Failover.never(), answer -> {
-            answer.getEventsList().forEach(taker);
+    /**
+     * Delivers events in order, each once. Returns at the request's {@code until}; without it, runs until cancelled.
+     */
+    public void followEvents(WatchEventsRequest request, Consumer<Event> consumer) {
+        failover.read(ControlGrpc.getWatchEventsMethod(), request, Failover.noDeadline(), response -> {
+            response.getEventsList().forEach(consumer);
             return false;
         });
     }
 
-    /** Ends all calls and connections. */
+    /** Cancels all calls and closes all connections. */
     @Override
     public void close() {
         failover.managers().close();

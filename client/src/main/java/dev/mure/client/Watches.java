@@ -7,32 +7,32 @@ import dev.mure.v1.WatchEventsRequest;
 import dev.mure.v1.WatchEventsResponse;
 import dev.mure.v1.WatchServiceRequest;
 
-/** The streams that any manager can go on with: by the state index, or with the whole picture anew. */
+/** The streams that can resume at any manager, either from a state index or with a full snapshot. */
 final class Watches {
 
     private Watches() {}
 
-    static boolean isOne(Object request) {
+    static boolean isWatch(Object request) {
         return request instanceof WatchServiceRequest || request instanceof WatchEventsRequest
                 || request instanceof WatchClusterRequest;
     }
 
-    /** Whether its manager says that it knows no leader: another one may. */
-    static boolean isStale(Object answer) {
-        return (answer instanceof WatchClusterResponse cluster && cluster.getStale())
-                || (answer instanceof ServiceProgress progress && progress.getStale());
+    /** True if the manager reports that it has no leader. Another manager may have one. */
+    static boolean isStale(Object response) {
+        return (response instanceof WatchClusterResponse cluster && cluster.getStale())
+                || (response instanceof ServiceProgress progress && progress.getStale());
     }
 
-    /** The request for what comes after that answer. */
+    /** Returns the request that resumes the stream after a response. */
     @SuppressWarnings("unchecked") // A builder builds its own type.
-    static <Q> Q after(Q request, Object answer) {
-        if (request instanceof WatchServiceRequest watch && answer instanceof ServiceProgress progress
+    static <Q> Q resumeAfter(Q request, Object response) {
+        if (request instanceof WatchServiceRequest watch && response instanceof ServiceProgress progress
                 && progress.hasService()) {
-            // By id: the name may be another service's by then.
+            // Resume by id, because the name may belong to another service by then.
             return (Q) watch.toBuilder().setService(progress.getService().getId()).setMinIndex(progress.getIndex())
                     .build();
         }
-        if (request instanceof WatchEventsRequest watch && answer instanceof WatchEventsResponse events) {
+        if (request instanceof WatchEventsRequest watch && response instanceof WatchEventsResponse events) {
             return (Q) watch.toBuilder().setAfterIndex(events.getIndex()).build();
         }
         return request;

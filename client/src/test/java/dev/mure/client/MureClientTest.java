@@ -3,6 +3,8 @@ package dev.mure.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.client.transport.HttpTarget;
+import dev.mure.client.transport.RpcException;
 import dev.mure.v1.BackUpClusterRequest;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.ControlGrpc;
@@ -28,7 +30,6 @@ import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,20 +48,20 @@ class MureClientTest {
 
     private static final ServiceSpec WEB = ServiceSpec.newBuilder().setName("web").build();
     private static final CreateServiceResponse CREATED = CreateServiceResponse.newBuilder().setId("id").build();
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    private static MureClient client(Manager... managers) {
+    private static MureClient client(ManagerTransport... managers) {
         return MureClient.of(List.of(managers));
     }
 
-    private static RequestId id(ScriptedManager manager, int number) {
+    private static RequestId id(ScriptedTransport manager, int number) {
         return ((CreateServiceRequest) manager.requests.get(number)).getRequest();
     }
 
     @Test
-    void repeatsAChangeWithItsIdAndStaysWithWhoAnswered() {
-        ScriptedManager first = new ScriptedManager("m1", Status.UNKNOWN);
-        ScriptedManager second = new ScriptedManager("m2", CREATED, CREATED);
+    void retriesAWriteWithItsIdAndPrefersTheManagerThatResponded() {
+        ScriptedTransport first = new ScriptedTransport("m1", Status.UNKNOWN);
+        ScriptedTransport second = new ScriptedTransport("m2", CREATED, CREATED);
         MureClient client = client(first, second);
 
         assertThat(client.create(WEB)).isEqualTo("id");
@@ -68,13 +69,13 @@ class MureClientTest {
 
         assertThat(first.requests).hasSize(1);
         assertThat(id(first, 0).getFirstIndex()).isZero();
-        assertThat(id(second, 0).getFirstIndex()).isEqualTo(ScriptedManager.INDEX);
+        assertThat(id(second, 0).getFirstIndex()).isEqualTo(ScriptedTransport.INDEX);
         assertThat(id(second, 0).getId()).isEqualTo(id(first, 0).getId()).isNotEqualTo(id(second, 1).getId());
     }
 
     @Test
     void keepsTheCallersOwnId() {
-        ScriptedManager manager = new ScriptedManager("m1", Status.UNAVAILABLE, CREATED);
+        ScriptedTransport manager = new ScriptedTransport("m1", Status.UNAVAILABLE, CREATED);
         CreateServiceRequest request = CreateServiceRequest.newBuilder()
                 .setRequest(RequestId.newBuilder().setId("build-7").setFirstIndex(3)).build();
 
@@ -83,43 +84,44 @@ class MureClientTest {
     }
 
     @Test
-    void repeatsNoRefusalAndNothingWhoseAnswerIsForgotten() throws IOException {
-        StatusRuntimeException forgotten = ConnectError.ofUnary("""
+    void doesNotRetryARejectionOrAnEvictedRequestId() {
+        StatusRuntimeException forgotten = Failures.toStatus(RpcException.ofResponse(HttpTarget.unix(Path.of("m1")),
+                "CreateService", 500, """
                 {"code": "unknown", "message": "forgotten", "details": [{"type": "mure.v1.AnswerForgotten", "value": ""}]}
-                """.getBytes(StandardCharsets.UTF_8));
-        MureClient client = client(new ScriptedManager("m1", Status.ALREADY_EXISTS, forgotten, CREATED));
+                """));
+        MureClient client = client(new ScriptedTransport("m1", Status.ALREADY_EXISTS, forgotten, CREATED));
 
         assertThatThrownBy(() -> client.create(WEB)).hasMessage("ALREADY_EXISTS");
         assertThatThrownBy(() -> client.create(WEB)).hasMessage("UNKNOWN: forgotten");
     }
 
     @Test
-    void saysInTheEndWhetherSomethingMayHaveChanged() {
-        MureClient client = client(new ScriptedManager("m1")).withPatience(Duration.ofMillis(50));
+    void reportsWhetherAWriteMayHaveBeenApplied() {
+        MureClient client = client(new ScriptedTransport("m1")).withTimeout(Duration.ofMillis(50));
 
-        assertThatThrownBy(client::services).hasMessage("UNAVAILABLE: no manager could answer (m1: dead)");
-        assertThatThrownBy(() -> client.create(WEB)).hasMessageStartingWith("UNKNOWN: the change may have been made");
+        assertThatThrownBy(client::services).hasMessage("UNAVAILABLE: no manager is available (m1: dead)");
+        assertThatThrownBy(() -> client.create(WEB)).hasMessageStartingWith("UNKNOWN: the change may or may not have been made");
     }
 
     @Test
-    void sendsARequestOnceAndAsItIsIfToldSo() {
-        ScriptedManager manager = new ScriptedManager("m1", Status.UNAVAILABLE, CREATED);
+    void withoutRetriesSendsTheRequestOnceAndUnmodified() {
+        ScriptedTransport manager = new ScriptedTransport("m1", Status.UNAVAILABLE, CREATED);
 
-        assertThatThrownBy(() -> client(manager).withoutRepeats().create(WEB)).hasMessage("UNAVAILABLE");
+        assertThatThrownBy(() -> client(manager).withoutRetries().create(WEB)).hasMessage("UNAVAILABLE");
         assertThat(id(manager, 0)).isEqualTo(RequestId.getDefaultInstance());
     }
 
     @Test
-    void neverHasOneManagerLeaveInPlaceOfAnother() {
-        MureClient client = client(new ScriptedManager("m1"), new ScriptedManager("m2"));
+    void rejectsAManagerLocalCallWithSeveralManagers() {
+        MureClient client = client(new ScriptedTransport("m1"), new ScriptedTransport("m2"));
 
         assertThatThrownBy(() -> client.control().leaveSwarm(LeaveSwarmRequest.getDefaultInstance()))
-                .hasMessageStartingWith("FAILED_PRECONDITION: LeaveSwarm is about one manager");
+                .hasMessageStartingWith("FAILED_PRECONDITION: LeaveSwarm applies to one manager");
     }
 
     @Test
-    void closingEndsACall() {
-        MureClient client = client(new ScriptedManager("m1"));
+    void closingCancelsACall() {
+        MureClient client = client(new ScriptedTransport("m1"));
         Future<ListNodesResponse> call =
                 ControlGrpc.newFutureStub(client.channel()).listNodes(ListNodesRequest.getDefaultInstance());
 
@@ -139,11 +141,11 @@ class MureClientTest {
     @CsvSource({"2, COMPLETED, COMPLETED", "2, UNSPECIFIED, COMPLETED", "2, PAUSED, PAUSED", "3, UPDATING, REPLACED",
         "3, COMPLETED, REPLACED", "1, ROLLBACK_COMPLETED, ROLLED_BACK", "1, ROLLBACK_PAUSED, ROLLBACK_PAUSED"})
     void followsARolloutToItsEndAtTheNextManager(long revision, String state, RolloutEnd.Outcome outcome) {
-        ScriptedManager second = new ScriptedManager("m2", progress(9, revision, state));
-        MureClient client = client(new ScriptedManager("m1", progress(8, 2, "UPDATING")), second);
+        ScriptedTransport second = new ScriptedTransport("m2", progress(9, revision, state));
+        MureClient client = client(new ScriptedTransport("m1", progress(8, 2, "UPDATING")), second);
         List<Long> seen = new ArrayList<>();
 
-        RolloutEnd end = client.awaitRollout(UpdateServiceResponse.newBuilder().setRevision(2).build(), LIMIT,
+        RolloutEnd end = client.awaitRollout(UpdateServiceResponse.newBuilder().setRevision(2).build(), TIMEOUT,
                 progress -> seen.add(progress.getIndex()));
 
         assertThat(end.outcome()).isEqualTo(outcome);
@@ -153,11 +155,11 @@ class MureClientTest {
     }
 
     @Test
-    void takesAFailureOfTheCallerForNoneOfAManager() {
+    void doesNotRetryAnExceptionFromTheCallback() {
         StatusRuntimeException own = Status.UNAVAILABLE.asRuntimeException();
-        MureClient client = client(new ScriptedManager("m1", progress(8, 2, "UPDATING")));
+        MureClient client = client(new ScriptedTransport("m1", progress(8, 2, "UPDATING")));
 
-        assertThatThrownBy(() -> client.followService("web", LIMIT, progress -> {
+        assertThatThrownBy(() -> client.followService("web", TIMEOUT, progress -> {
             throw own;
         })).isSameAs(own);
     }
@@ -167,9 +169,9 @@ class MureClientTest {
     }
 
     @Test
-    void goesOnAfterTheLastEventWhenAManagerIsQuiet() {
-        ScriptedManager second = new ScriptedManager("m2", event(6), ScriptedManager.END);
-        MureClient client = client(new ScriptedManager("m1", event(5), Status.DEADLINE_EXCEEDED), second);
+    void resumesAfterTheLastEventWhenAManagerIsIdle() {
+        ScriptedTransport second = new ScriptedTransport("m2", event(6), ScriptedTransport.END);
+        MureClient client = client(new ScriptedTransport("m1", event(5), Status.DEADLINE_EXCEEDED), second);
 
         assertThat(client.control().watchEvents(WatchEventsRequest.getDefaultInstance())).toIterable()
                 .containsExactly(event(5), event(6));
@@ -183,14 +185,14 @@ class MureClientTest {
     }
 
     @Test
-    void keepsThePictureOfTheClusterAndBeginsAnewAtTheNextManager() {
+    void assemblesTheClusterSnapshotAndRestartsAtTheNextManager() {
         MureClient client = client(
-                new ScriptedManager("m1", services(true, "db").setMore(true).build(), services(false, "web").build(),
+                new ScriptedTransport("m1", services(true, "db").setMore(true).build(), services(false, "web").build(),
                         services(false, "api").addRemovedServiceIds("id-db").build()),
-                new ScriptedManager("m2", services(true, "web").build()));
+                new ScriptedTransport("m2", services(true, "web").build()));
         List<List<String>> seen = new ArrayList<>();
 
-        client.followCluster(LIMIT, cluster -> {
+        client.followCluster(TIMEOUT, cluster -> {
             seen.add(cluster.getServicesList().stream().map(ServiceSummary::getName).toList());
             return seen.size() == 3;
         });
@@ -199,10 +201,10 @@ class MureClientTest {
     }
 
     @Test
-    void putsNoBackupTogetherOfTwo() {
+    void doesNotResumeABackupAtAnotherManager() {
         BackUpClusterResponse part = BackUpClusterResponse.getDefaultInstance();
         Iterator<BackUpClusterResponse> parts =
-                client(new ScriptedManager("m1"), new ScriptedManager("m2", part), new ScriptedManager("m3", part))
+                client(new ScriptedTransport("m1"), new ScriptedTransport("m2", part), new ScriptedTransport("m3", part))
                         .control().backUpCluster(BackUpClusterRequest.getDefaultInstance());
 
         assertThat(parts.next()).isEqualTo(part);
@@ -210,18 +212,18 @@ class MureClientTest {
     }
 
     @Test
-    void givesUpOnASocketThatSaysNothing(@TempDir Path directory) throws IOException {
+    void timesOutOnAnUnresponsiveSocket(@TempDir Path directory) throws IOException {
         Path socket = directory.resolve("mure.sock");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             silent.bind(UnixDomainSocketAddress.of(socket));
 
-            assertThatThrownBy(MureClient.local(List.of(socket)).withPatience(Duration.ofMillis(200))::nodes)
-                    .hasMessage("UNAVAILABLE: no manager could answer (" + socket + ": no answer in time)");
+            assertThatThrownBy(MureClient.local(List.of(socket)).withTimeout(Duration.ofMillis(200))::nodes)
+                    .hasMessage("UNAVAILABLE: no manager is available (" + socket + ": timed out)");
         }
     }
 
     @Test
-    void saysWhatIsWrongWithACertificate(@TempDir Path directory) throws IOException {
+    void explainsAnInvalidCertificateFile(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("deploy.pem");
         assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("no such file");
         Files.writeString(file, "hello");
@@ -229,6 +231,6 @@ class MureClientTest {
                 .hasMessageContaining("expected a certificate, the cluster's root and a private key");
         String block = "-----BEGIN %1$s-----\nAAAA\n-----END %1$s-----\n";
         Files.writeString(file, block.formatted("CERTIFICATE").repeat(2) + block.formatted("PRIVATE KEY"));
-        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("key is damaged");
+        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("key is malformed");
     }
 }

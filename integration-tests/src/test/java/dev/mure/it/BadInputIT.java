@@ -2,11 +2,11 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.client.transport.HttpConnection.Request;
+import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureProcess;
-import dev.mure.lab.http.HttpAnswer;
-import dev.mure.lab.http.HttpBody;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskView;
 import java.io.IOException;
@@ -127,8 +127,8 @@ class BadInputIT {
     void aBodyOverTheLimit() throws IOException {
         Everything before = Everything.now();
         String label = "x".repeat(5 * 1024 * 1024);
-        HttpAnswer answer = SHARED.get().awaitLeader().door().exchange("POST", "/mure.v1.Control/CreateService",
-                HttpBody.json("{\"spec\":{\"name\":\"big\",\"labels\":[{\"key\":\"l\",\"value\":\"" + label + "\"}]}}"),
+        Response answer = SHARED.get().awaitLeader().api().exchange(Request.post("/mure.v1.Control/CreateService")
+                .withJson("{\"spec\":{\"name\":\"big\",\"labels\":[{\"key\":\"l\",\"value\":\"" + label + "\"}]}}"),
                 Duration.ofSeconds(20));
         assertThat(answer.status()).as("status of %s", answer.text()).isEqualTo(429);
         assertThat(answer.text().lines().toList()).singleElement().asString().contains("resource_exhausted", "bytes");

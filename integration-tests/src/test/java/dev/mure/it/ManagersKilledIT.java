@@ -85,7 +85,7 @@ class ManagersKilledIT {
     private static List<String> appliedBy(ManagerNode manager) {
         ListServicesRequest request =
                 ListServicesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build();
-        return manager.control().withoutRepeats().withPatience(Duration.ofSeconds(5)).control().listServices(request)
+        return manager.control().withoutRetries().withTimeout(Duration.ofSeconds(5)).control().listServices(request)
                 .getServicesList().stream().map(service -> service.getSpec().getName()).toList();
     }
 }

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.mure.client.transport.HttpConnection.Request;
+import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.http.HttpAnswer;
-import dev.mure.lab.http.HttpBody;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.UpdateNodeRequest;
@@ -66,7 +66,7 @@ class ObservedIT {
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
         await("it says so").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
-            HttpAnswer answer = get(survivor, "/health/ready");
+            Response answer = get(survivor, "/health/ready");
             assertThat(answer.status()).isEqualTo(503);
             JsonObject health = JsonParser.parseString(answer.text()).getAsJsonObject();
             assertThat(health.get("ready").getAsBoolean()).isFalse();
@@ -88,7 +88,7 @@ class ObservedIT {
                 .setNode(cluster.control().nodes().getFirst().getNode().getId())
                 .addAddLabels(Label.newBuilder().setKey("asked").setValue("through a follower"))
                 .build();
-        asked.control().withoutRepeats().control().updateNode(request);
+        asked.control().withoutRetries().control().updateNode(request);
         await("both have told it").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
             String there = line(leader, id);
             assertThat(there).contains(
@@ -113,9 +113,9 @@ class ObservedIT {
         return term.group(1);
     }
 
-    private static HttpAnswer get(ManagerNode manager, String path) {
+    private static Response get(ManagerNode manager, String path) {
         try {
-            return manager.door().exchange("GET", path, HttpBody.NONE, ANSWER);
+            return manager.api().exchange(Request.get(path), ANSWER);
         } catch (IOException e) {
             throw new AssertionError(manager.name() + " does not answer", e);
         }

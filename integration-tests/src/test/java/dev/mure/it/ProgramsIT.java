@@ -152,7 +152,7 @@ class ProgramsIT {
 
         try (MureClient mure = MureClient.connect(file, List.of(SHARED.get().awaitLeader().address()))) {
             assertThatThrownBy(mure::nodes)
-                    .hasMessageStartingWith("UNAUTHENTICATED: the client certificate is of another cluster");
+                    .hasMessageStartingWith("UNAUTHENTICATED: the client certificate is from another cluster");
         }
     }
 

@@ -6,7 +6,7 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.Network;
-import dev.mure.testkit.KeptLogs;
+import dev.mure.testkit.FailureLogs;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Queue;
@@ -102,7 +102,7 @@ public final class SharedCluster
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
         failed = true;
-        KeptLogs.attach(get(), context, failure);
+        FailureLogs.attach(get(), context, failure);
         throw failure;
     }
 

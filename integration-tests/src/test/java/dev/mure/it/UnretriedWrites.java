@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.client.MureClient;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.control.ControlException;
-import dev.mure.lab.control.ManagerDoor;
+import dev.mure.lab.control.ManagerApi;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import java.io.IOException;
@@ -22,18 +22,18 @@ final class UnretriedWrites {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final String PREFIX = "once-";
 
-    private final ManagerDoor door;
+    private final ManagerApi api;
     private final List<String> answered = new CopyOnWriteArrayList<>();
     private final List<Thread> clients = new ArrayList<>();
     private final CountDownLatch begun = new CountDownLatch(CLIENTS);
 
-    private UnretriedWrites(ManagerDoor door) {
-        this.door = door;
+    private UnretriedWrites(ManagerApi api) {
+        this.api = api;
     }
 
     /** Returns when the manager has answered each of them. */
     static UnretriedWrites start(ManagerNode manager) throws InterruptedException {
-        UnretriedWrites writes = new UnretriedWrites(manager.door());
+        UnretriedWrites writes = new UnretriedWrites(manager.api());
         for (int i = 1; i <= CLIENTS; i++) {
             String names = PREFIX + i + "-";
             writes.clients.add(Thread.ofVirtual().name(names).start(() -> writes.write(names)));
@@ -46,7 +46,7 @@ final class UnretriedWrites {
         for (int i = 1;; i++) {
             String name = names + i;
             try {
-                door.call("CreateService",
+                api.call("CreateService",
                         CreateServiceRequest.newBuilder().setSpec(Specs.service(name, "redis:3.0.6", 0)).build(),
                         CreateServiceResponse.parser(), LIMIT);
             } catch (ControlException e) {

@@ -2,8 +2,12 @@ package dev.mure.lab;
 
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.ManagerRing;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RetryBudget;
 import dev.mure.lab.control.ControlException;
-import dev.mure.lab.control.ManagerDoor;
+import dev.mure.lab.control.ManagerApi;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
@@ -27,12 +31,11 @@ import java.util.List;
 public final class ClusterReader {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
 
-    private final List<ManagerDoor> endpoints;
+    private final ManagerRing<ManagerApi> managers;
 
-    ClusterReader(List<ManagerDoor> endpoints) {
-        this.endpoints = List.copyOf(endpoints);
+    ClusterReader(List<ManagerApi> managers) {
+        this.managers = new ManagerRing<>(managers);
     }
 
     /** Returns all tasks. */
@@ -64,22 +67,38 @@ public final class ClusterReader {
     }
 
     private <T> T read(String method, MessageLite request, Parser<T> parser) {
-        long startNanos = System.nanoTime();
+        Retries<ManagerApi> retries = new Retries<>(managers, RetryBudget.waitForReady(TIMEOUT), ClusterReader::sleep);
         while (true) {
-            String lastFailure = "";
-            for (ManagerDoor endpoint : endpoints) {
-                try {
-                    return endpoint.call(method, request, parser, CALL_TIMEOUT);
-                } catch (ControlException e) {
-                    if (!e.passes()) {
-                        throw e;
-                    }
-                    lastFailure = endpoint + ": " + e.getMessage();
-                } catch (IOException e) {
-                    lastFailure = endpoint + ": " + e;
+            ManagerApi manager = retries.manager();
+            Exception failure;
+            FailureKind kind;
+            try {
+                T response = manager.call(method, request, parser, retries.attemptTimeout());
+                retries.onSuccess();
+                return response;
+            } catch (ControlException e) {
+                if (!e.isRetryable()) {
+                    throw e;
                 }
+                failure = e;
+                kind = e.kind();
+            } catch (IOException e) {
+                failure = e;
+                kind = FailureKind.of(e);
             }
-            Polling.sleepOrTimeOut("a response to " + method + "; last attempt: " + lastFailure, startNanos, TIMEOUT);
+            if (!retries.shouldRetry(kind)) {
+                throw new LabFailure("waited " + TIMEOUT.toSeconds() + " seconds for a response to " + method
+                        + "; last attempt: " + manager + ": " + failure.getMessage());
+            }
+        }
+    }
+
+    private static void sleep(Duration delay) {
+        try {
+            Thread.sleep(delay.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for a manager", e);
         }
     }
 }

@@ -363,7 +363,7 @@ public final class LocalCluster implements AutoCloseable {
 
     /** Returns a reader that uses whichever manager responds. */
     public ClusterReader reader() {
-        return new ClusterReader(managers.values().stream().map(ManagerNode::door).toList());
+        return new ClusterReader(managers.values().stream().map(ManagerNode::api).toList());
     }
 
     /** Returns the value of {@code MURE_HOST} that lists all managers. */

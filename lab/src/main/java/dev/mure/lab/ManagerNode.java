@@ -1,6 +1,7 @@
 package dev.mure.lab;
 
 import dev.mure.client.MureClient;
+import dev.mure.lab.control.ManagerApi;
 import dev.mure.lab.control.ManagerDoor;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,12 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
     }
 
     /** Returns a client for the manager's HTTP socket. */
+    public ManagerApi api() {
+        return new ManagerApi(socket());
+    }
+
+    /** @deprecated use {@link #api} */
+    @Deprecated
     public ManagerDoor door() {
         return new ManagerDoor(socket());
     }
@@ -41,7 +48,7 @@ public record ManagerNode(MureProcess process, Path dataDir, String hostAddress,
 
     /** Returns a reader for this manager only. */
     public ClusterReader reader() {
-        return new ClusterReader(List.of(door()));
+        return new ClusterReader(List.of(api()));
     }
 
     /** Returns the CLI's {@code --host} value for this manager. */

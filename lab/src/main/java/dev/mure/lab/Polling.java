@@ -39,7 +39,7 @@ public final class Polling {
      * Sleeps between two polls; fails if the timeout has elapsed since {@code startNanos}, a {@link System#nanoTime}
      * value.
      */
-    static void sleepOrTimeOut(String description, long startNanos, Duration timeout) {
+    private static void sleepOrTimeOut(String description, long startNanos, Duration timeout) {
         if (System.nanoTime() - startNanos > timeout.toNanos()) {
             throw new LabFailure("waited " + timeout.toSeconds() + " seconds for " + description);
         }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** What {@link MureCluster} does. Uses only what JUnit 5 and 6 both have. */
+/** Implements {@link MureCluster}. Uses only the API that JUnit 5 and 6 share. */
 final class ClusterExtension
         implements
             BeforeAllCallback,
@@ -27,12 +27,12 @@ final class ClusterExtension
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        wanted(context).ifPresent(wanted -> start(wanted, context));
+        findAnnotation(context).ifPresent(annotation -> start(annotation, context));
     }
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        wanted(context).ifPresentOrElse(wanted -> start(wanted, context),
+        findAnnotation(context).ifPresentOrElse(annotation -> start(annotation, context),
                 () -> find(LocalCluster.class, context).ifPresent(shared -> {
                     shared.heal();
                     shared.restore();
@@ -41,12 +41,12 @@ final class ClusterExtension
 
     @Override
     public void afterEach(ExtensionContext context) {
-        end(context);
+        stop(context);
     }
 
     @Override
     public void afterAll(ExtensionContext context) {
-        end(context);
+        stop(context);
     }
 
     @Override
@@ -58,33 +58,33 @@ final class ClusterExtension
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return find(parameter.getParameter().getType(), context).orElseThrow(() -> new ParameterResolutionException(
-                "the cluster has not started yet: take it as a parameter of a test or of a @BeforeAll method"));
+                "the cluster has not started yet: declare it as a parameter of a test or of a @BeforeAll method"));
     }
 
-    private static Optional<MureCluster> wanted(ExtensionContext context) {
+    private static Optional<MureCluster> findAnnotation(ExtensionContext context) {
         return AnnotationSupport.findAnnotation(context.getElement(), MureCluster.class);
     }
 
-    private static void start(MureCluster wanted, ExtensionContext context) {
-        LocalCluster cluster = Lab.start(wanted.managers(), wanted.agents());
+    private static void start(MureCluster annotation, ExtensionContext context) {
+        LocalCluster cluster = Lab.start(annotation.managers(), annotation.agents());
         context.getStore(NAMESPACE).put(LocalCluster.class, cluster);
         context.getStore(NAMESPACE).put(MureClient.class,
                 MureClient.connect(cluster.certificate(), cluster.endpoints()));
     }
 
-    /** That of the test, or else of the nearest class around it. */
+    /** Returns the test's own instance, or else that of the nearest enclosing class. */
     private static <T> Optional<T> find(Class<T> type, ExtensionContext context) {
         return Optional.ofNullable(context.getStore(NAMESPACE).get(type, type));
     }
 
-    /** Closes what was started for just this class or test: a store removes nothing from those around it. */
-    private static void end(ExtensionContext context) {
+    /** Closes only what was started for this class or test: a store never removes entries from its parents. */
+    private static void stop(ExtensionContext context) {
         Optional<LocalCluster> used = find(LocalCluster.class, context);
         LocalCluster own = context.getStore(NAMESPACE).remove(LocalCluster.class, LocalCluster.class);
         MureClient client = context.getStore(NAMESPACE).remove(MureClient.class, MureClient.class);
         try (own; client) {
             used.ifPresent(cluster -> context.getExecutionException()
-                    .ifPresent(failure -> KeptLogs.attach(cluster, context, failure)));
+                    .ifPresent(failure -> FailureLogs.attach(cluster, context, failure)));
         }
     }
 }

@@ -13,11 +13,13 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Gives tests a real cluster, as parameters: a {@link LocalCluster} to break it, and a {@link MureClient} that reaches it over gRPC.
+ * Provides tests with a real cluster, as parameters: a {@link LocalCluster} to inject faults, and a {@link MureClient}
+ * that connects over gRPC.
  *
  * <p>
- * On a class it is one cluster for all of its tests, which then run one after the other; before each it is healed and what is dead is
- * started, while services stay. On a method it is that test's own. Of a test that fails the logs are kept; all else is gone afterwards.
+ * On a class, all tests share one cluster and run sequentially. Before each test, faults are healed and dead nodes are
+ * restarted; services remain. On a method, the test gets its own cluster. The logs of a failed test are retained, and
+ * everything else is deleted afterwards.
  */
 @Documented
 @Inherited
@@ -27,9 +29,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.SAME_THREAD)
 public @interface MureCluster {
 
-    /** They are named {@code m1}, {@code m2} … */
+    /** Number of managers, named {@code m1}, {@code m2} and so on. */
     int managers() default 3;
 
-    /** They are named {@code a1}, {@code a2} … and run tasks as plain processes. */
+    /** Number of agents, named {@code a1}, {@code a2} and so on. They run tasks as plain processes. */
     int agents() default 1;
 }

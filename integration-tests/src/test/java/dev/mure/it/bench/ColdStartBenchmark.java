@@ -1,6 +1,7 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
+import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.ScrapedMetrics;
@@ -8,7 +9,6 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.http.HttpBody;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -97,7 +97,7 @@ final class ColdStartBenchmark implements Benchmark {
 
     private static boolean ready(ManagerNode manager) {
         try {
-            return manager.door().exchange("GET", "/health/ready", HttpBody.NONE, ANSWER).status() == 200;
+            return manager.api().exchange(Request.get("/health/ready"), ANSWER).status() == 200;
         } catch (IOException e) {
             return false;
         }

@@ -1,6 +1,8 @@
 package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
+import dev.mure.client.transport.HttpConnection;
+import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CpuTime;
@@ -8,8 +10,6 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.http.HttpBody;
-import dev.mure.lab.http.KeptConnection;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,10 +70,10 @@ final class DockerClientsBenchmark implements Benchmark {
                 "/v1.41/tasks?filters=%7B%22_up-to-date%22%3A%7B%22true%22%3Atrue%7D%2C%22service%22%3A%7B%22" + id
                         + "%22%3Atrue%7D%7D",
                 "/v1.41/nodes", "/v1.41/services/" + id + "?insertDefaults=false");
-        try (KeptConnection connection = KeptConnection.unix(leader.dataDir().resolve("mure.sock"))) {
+        try (HttpConnection connection = leader.api().connect()) {
             while (true) {
                 for (String path : round) {
-                    int status = connection.exchange("GET", path, HttpBody.NONE).status();
+                    int status = connection.exchange(Request.get(path)).status();
                     if (status != 200) {
                         throw new IOException(path + " is answered with " + status);
                     }

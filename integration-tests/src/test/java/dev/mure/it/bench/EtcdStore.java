@@ -2,11 +2,12 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.mure.client.transport.HttpConnection;
+import dev.mure.client.transport.HttpConnection.Request;
+import dev.mure.client.transport.HttpConnection.Response;
+import dev.mure.client.transport.HttpTarget;
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.TestFolder;
-import dev.mure.lab.http.HttpAnswer;
-import dev.mure.lab.http.HttpBody;
-import dev.mure.lab.http.KeptConnection;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -92,9 +93,9 @@ final class EtcdStore implements ReplicatedStore {
 
     private Optional<Integer> member(boolean leading) throws IOException {
         for (int port : clientPorts) {
-            try (KeptConnection connection = KeptConnection.loopback(port)) {
+            try (HttpConnection connection = HttpConnection.open(HttpTarget.loopback(port), null)) {
                 JsonObject status = JsonParser.parseString(
-                        connection.exchange("POST", "/v3/maintenance/status", HttpBody.json("{}")).text())
+                        connection.exchange(Request.post("/v3/maintenance/status").withJson("{}")).text())
                         .getAsJsonObject();
                 String leader = status.get("leader").getAsString();
                 String self = status.getAsJsonObject("header").get("member_id").getAsString();
@@ -113,14 +114,14 @@ final class EtcdStore implements ReplicatedStore {
 
     @Override
     public Client connect() throws IOException {
-        KeptConnection connection = KeptConnection.loopback(asked);
+        HttpConnection connection = HttpConnection.open(HttpTarget.loopback(asked), null);
         String key = base64("bench");
         return new Client() {
             @Override
             public void write(int number) throws IOException {
                 String value = base64(String.format("%010d", number) + PADDING);
-                HttpAnswer answer = connection.exchange("POST", "/v3/kv/put",
-                        HttpBody.json("{\"key\":\"" + key + "\",\"value\":\"" + value + "\"}"));
+                Response answer = connection.exchange(Request.post("/v3/kv/put")
+                        .withJson("{\"key\":\"" + key + "\",\"value\":\"" + value + "\"}"));
                 if (answer.status() != 200) {
                     throw new IOException(answer.text());
                 }

@@ -115,10 +115,10 @@ final class FailoverBenchmark implements Benchmark {
         request.getRequestBuilder().setId(name).setFirstIndex(0);
         while (true) {
             try {
-                other.door().call("CreateService", request.build(), CreateServiceResponse.parser(), TRY_LIMIT);
+                other.api().call("CreateService", request.build(), CreateServiceResponse.parser(), TRY_LIMIT);
                 return Duration.ofNanos(System.nanoTime() - killed);
             } catch (ControlException e) {
-                if (!e.passes() || System.nanoTime() - killed > LIMIT.toNanos()) {
+                if (!e.isRetryable() || System.nanoTime() - killed > LIMIT.toNanos()) {
                     throw e;
                 }
             }

@@ -3,6 +3,8 @@ package dev.mure.it.bench;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
+import com.google.protobuf.ByteString;
+import dev.mure.client.transport.ConnectCall;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.ProcessMemory;
@@ -11,7 +13,6 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.http.HttpExchange;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.ReadLogsRequest;
 import java.io.IOException;
@@ -45,7 +46,7 @@ final class FollowersBenchmark implements Benchmark {
             TestImages.addTo(cluster);
             ManagerNode manager = cluster.awaitLeader();
             cluster.control().create(Specs.service("talk", "talking:1", 1));
-            List<HttpExchange> followers = new ArrayList<>();
+            List<ConnectCall> followers = new ArrayList<>();
             AtomicLong read = new AtomicLong();
             try {
                 // What the first one needs is there for all.
@@ -64,7 +65,7 @@ final class FollowersBenchmark implements Benchmark {
                 managerBefore.describe(json, "manager", managerAfter);
                 agentBefore.describe(json, "agent", agentAfter);
             } finally {
-                for (HttpExchange follower : followers) {
+                for (ConnectCall follower : followers) {
                     follower.close();
                 }
             }
@@ -76,8 +77,8 @@ final class FollowersBenchmark implements Benchmark {
         await("followers have read " + bytes + " bytes").atMost(LIMIT).until(() -> read.get() >= bytes);
     }
 
-    private static HttpExchange follow(ManagerNode manager, AtomicLong read, boolean reads) throws IOException {
-        HttpExchange follower = manager.door().readLogs(ReadLogsRequest.newBuilder().setTarget("talk")
+    private static ConnectCall follow(ManagerNode manager, AtomicLong read, boolean reads) throws IOException {
+        ConnectCall follower = manager.api().stream("ReadLogs", ReadLogsRequest.newBuilder().setTarget("talk")
                 .setRange(LogRange.newBuilder().setFollow(true)).build(), LIMIT);
         if (reads) {
             Thread _ = Thread.ofPlatform().daemon().name("follower").start(() -> readAll(follower, read));
@@ -85,11 +86,10 @@ final class FollowersBenchmark implements Benchmark {
         return follower;
     }
 
-    private static void readAll(HttpExchange follower, AtomicLong read) {
-        byte[] part = new byte[1 << 16];
+    private static void readAll(ConnectCall follower, AtomicLong read) {
         try {
-            for (int bytes = follower.body().read(part); bytes >= 0; bytes = follower.body().read(part)) {
-                read.addAndGet(bytes);
+            for (ByteString message = follower.next(LIMIT); message != null; message = follower.next(LIMIT)) {
+                read.addAndGet(message.size());
             }
         } catch (IOException e) {
             // It was closed.

@@ -73,7 +73,7 @@ final class InterruptedRollout {
 
         private void watch(long index, long revision) {
             try {
-                manager.door()
+                manager.api()
                         .watch(WatchServiceRequest.newBuilder().setService(SERVICE).setMinIndex(index).build(),
                                 progress -> note(running(progress, revision)), LIMIT);
             } catch (IOException | RuntimeException e) {

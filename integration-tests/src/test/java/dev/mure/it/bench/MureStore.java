@@ -1,12 +1,12 @@
 package dev.mure.it.bench;
 
+import dev.mure.client.transport.HttpConnection;
+import dev.mure.client.transport.HttpConnection.Request;
+import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.http.HttpAnswer;
-import dev.mure.lab.http.HttpBody;
-import dev.mure.lab.http.KeptConnection;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.UpdateNodeRequest;
@@ -47,7 +47,7 @@ final class MureStore implements ReplicatedStore {
 
     @Override
     public Client connect() throws IOException {
-        KeptConnection connection = asked.door().connect();
+        HttpConnection connection = asked.api().connect();
         return new Client() {
             @Override
             public void write(int number) throws IOException {
@@ -57,8 +57,8 @@ final class MureStore implements ReplicatedStore {
                         .addAddLabels(Label.newBuilder().setKey("bench")
                                 .setValue(String.format("%010d", number) + PADDING))
                         .build();
-                HttpAnswer answer = connection.exchange("POST", "/mure.v1.Control/UpdateNode",
-                        new HttpBody("application/proto", request.toByteString()));
+                Response answer = connection.exchange(Request.post("/mure.v1.Control/UpdateNode")
+                        .withBody("application/proto", request.toByteString()));
                 if (answer.status() != 200) {
                     throw new IOException(answer.text());
                 }

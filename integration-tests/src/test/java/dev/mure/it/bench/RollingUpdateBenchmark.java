@@ -176,7 +176,7 @@ final class RollingUpdateBenchmark implements Benchmark {
             throws IOException {
         long started = System.nanoTime();
         List<Duration> seen = new ArrayList<>();
-        manager.door().watch(WatchServiceRequest.newBuilder().setService(SERVICE).setMinIndex(index).build(),
+        manager.api().watch(WatchServiceRequest.newBuilder().setService(SERVICE).setMinIndex(index).build(),
                 progress -> {
                     Duration now = Duration.ofNanos(System.nanoTime() - started);
                     while (seen.size() < running(progress, revision)) {
@@ -188,7 +188,7 @@ final class RollingUpdateBenchmark implements Benchmark {
     }
 
     private static void awaitState(ManagerNode manager, RolloutState state) throws IOException {
-        manager.door().watch(WatchServiceRequest.newBuilder().setService(SERVICE).build(),
+        manager.api().watch(WatchServiceRequest.newBuilder().setService(SERVICE).build(),
                 progress -> progress.getRollout().getRollout().getState() == state, LIMIT);
     }
 

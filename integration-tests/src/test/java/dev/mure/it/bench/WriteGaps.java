@@ -39,7 +39,7 @@ final class WriteGaps implements AutoCloseable {
         try {
             for (int i = 1; !stopped; i++) {
                 // Without a second try: what is handed over properly loses no request.
-                var _ = manager.door().call("CreateService", request(prefix + "-" + i),
+                var _ = manager.api().call("CreateService", request(prefix + "-" + i),
                         CreateServiceResponse.parser(), LIMIT);
                 acknowledged();
             }

@@ -1,7 +1,7 @@
 package dev.mure.it.cluster;
 
+import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.http.HttpBody;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -24,7 +24,7 @@ public record ScrapedMetrics(Map<String, Double> values) {
     /** Those of another page. */
     public static ScrapedMetrics of(ManagerNode manager, String path) throws IOException {
         Map<String, Double> values = new TreeMap<>();
-        manager.door().exchange("GET", path, HttpBody.NONE, LIMIT).text().lines()
+        manager.api().exchange(Request.get(path), LIMIT).text().lines()
                 .filter(line -> !line.startsWith("#"))
                 .forEach(line -> {
                     int space = line.lastIndexOf(' ');

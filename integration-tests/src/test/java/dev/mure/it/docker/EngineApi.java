@@ -6,9 +6,10 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.mure.lab.http.HttpAnswer;
-import dev.mure.lab.http.HttpBody;
-import dev.mure.lab.http.SocketHttp;
+import dev.mure.client.transport.HttpConnection;
+import dev.mure.client.transport.HttpConnection.Request;
+import dev.mure.client.transport.HttpConnection.Response;
+import dev.mure.client.transport.HttpTarget;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URLEncoder;
@@ -28,16 +29,16 @@ public final class EngineApi {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
-    private final SocketHttp http;
+    private final HttpTarget engine;
 
     public EngineApi(Path socket) {
-        this.http = SocketHttp.unix(socket);
+        this.engine = HttpTarget.unix(socket);
     }
 
     /** Whether an engine answers. */
     public boolean answers() {
         try {
-            return http.exchange("GET", "/_ping", HttpBody.NONE, LIMIT).status() == 200;
+            return HttpConnection.exchange(engine, Request.get("/_ping"), LIMIT).status() == 200;
         } catch (IOException e) {
             return false;
         }
@@ -58,14 +59,14 @@ public final class EngineApi {
     }
 
     private String version(String which) {
-        return JsonParser.parseString(call("GET", "/version", HttpBody.NONE, 200)).getAsJsonObject()
+        return JsonParser.parseString(call(Request.get("/version"), 200)).getAsJsonObject()
                 .get(which).getAsString();
     }
 
     /** Whether there is an image of that name. */
     public boolean hasImage(String reference) {
         try {
-            return http.exchange("GET", "/images/" + reference + "/json", HttpBody.NONE, LIMIT).status() == 200;
+            return HttpConnection.exchange(engine, Request.get("/images/" + reference + "/json"), LIMIT).status() == 200;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -76,15 +77,15 @@ public final class EngineApi {
         String changes = Stream.of("CMD " + new Gson().toJson(command), "EXPOSE " + port)
                 .map(change -> "&changes=" + URLEncoder.encode(change, StandardCharsets.UTF_8))
                 .collect(Collectors.joining());
-        call("POST", "/images/create?fromSrc=-&repo=" + repository + "&tag=" + tag + changes,
-                new HttpBody("application/x-tar", tar), 200);
+        call(Request.post("/images/create?fromSrc=-&repo=" + repository + "&tag=" + tag + changes)
+                .withBody("application/x-tar", tar), 200);
     }
 
     /** All containers of which a label is set, running or not. */
     public List<EngineContainer> containers(String label) {
         String filters = URLEncoder.encode(new Gson().toJson(Map.of("label", List.of(label))), StandardCharsets.UTF_8);
         JsonArray array = JsonParser
-                .parseString(call("GET", "/containers/json?all=1&filters=" + filters, HttpBody.NONE, 200))
+                .parseString(call(Request.get("/containers/json?all=1&filters=" + filters), 200))
                 .getAsJsonArray();
         List<EngineContainer> containers = new ArrayList<>();
         for (JsonElement element : array) {
@@ -100,7 +101,7 @@ public final class EngineApi {
 
     /** All that the engine says of a container, as JSON. */
     public String inspect(String id) {
-        return call("GET", "/containers/" + id + "/json", HttpBody.NONE, 200);
+        return call(Request.get("/containers/" + id + "/json"), 200);
     }
 
     /** What became of containers since a moment until now, in its order. */
@@ -108,9 +109,8 @@ public final class EngineApi {
         String filters = URLEncoder.encode(new Gson().toJson(Map.of("type", List.of("container"))),
                 StandardCharsets.UTF_8);
         Instant now = Instant.now();
-        String answer =
-                call("GET", "/events?since=" + unixTime(since) + "&until=" + unixTime(now) + "&filters=" + filters,
-                        HttpBody.NONE, 200);
+        String answer = call(Request
+                .get("/events?since=" + unixTime(since) + "&until=" + unixTime(now) + "&filters=" + filters), 200);
         return answer.lines().map(line -> JsonParser.parseString(line).getAsJsonObject())
                 .map(event -> new ContainerEvent(event.get("id").getAsString(), event.get("Action").getAsString(),
                         event.get("timeNano").getAsLong()))
@@ -124,30 +124,30 @@ public final class EngineApi {
     /** Makes a container and returns its id. */
     public String create(String image) {
         String answer =
-                call("POST", "/containers/create", HttpBody.json(new Gson().toJson(Map.of("Image", image))), 201);
+                call(Request.post("/containers/create").withJson(new Gson().toJson(Map.of("Image", image))), 201);
         return JsonParser.parseString(answer).getAsJsonObject().get("Id").getAsString();
     }
 
     /** Starts a container. */
     public void start(String id) {
-        call("POST", "/containers/" + id + "/start", HttpBody.NONE, 204);
+        call(Request.post("/containers/" + id + "/start"), 204);
     }
 
     /** Stops a container; killed after ten seconds. */
     public void stop(String id) {
-        call("POST", "/containers/" + id + "/stop?t=10", HttpBody.NONE, 204);
+        call(Request.post("/containers/" + id + "/stop?t=10"), 204);
     }
 
     /** Removes a container, whatever it does. */
     public void remove(String id) {
-        call("DELETE", "/containers/" + id + "?force=1", HttpBody.NONE, 204);
+        call(Request.of("DELETE", "/containers/" + id + "?force=1"), 204);
     }
 
     /** What is in a file as a container sees it. */
     public String file(String id, String path) {
         String answer = "/containers/" + id + "/archive?path=" + path;
         try {
-            ByteString tar = http.exchange("GET", answer, HttpBody.NONE, LIMIT).body();
+            ByteString tar = HttpConnection.exchange(engine, Request.get(answer), LIMIT).body();
             int size = Integer.parseInt(tar.substring(124, 135).toStringUtf8().strip(), 8);
             return tar.substring(512, 512 + size).toStringUtf8();
         } catch (IOException e) {
@@ -155,15 +155,15 @@ public final class EngineApi {
         }
     }
 
-    private String call(String method, String path, HttpBody body, int expected) {
+    private String call(Request request, int expected) {
         try {
-            HttpAnswer answer = http.exchange(method, path, body, LIMIT);
+            Response answer = HttpConnection.exchange(engine, request, LIMIT);
             if (answer.status() != expected) {
-                throw new IllegalStateException(method + " " + path + ": " + answer.status() + " " + answer.text());
+                throw new IllegalStateException(request.method() + " " + request.path() + ": " + answer.status() + " " + answer.text());
             }
             return answer.text();
         } catch (IOException e) {
-            throw new UncheckedIOException(method + " " + path, e);
+            throw new UncheckedIOException(request.method() + " " + request.path(), e);
         }
     }
 }

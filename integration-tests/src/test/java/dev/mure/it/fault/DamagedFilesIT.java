@@ -93,7 +93,7 @@ class DamagedFilesIT {
     }
 
     private static List<String> services(ManagerNode manager) {
-        return names(manager.control().withoutRepeats().withPatience(LIMIT).services().stream()
+        return names(manager.control().withoutRetries().withTimeout(LIMIT).services().stream()
                 .map(view -> view.getSpec().getName()).toList());
     }
 

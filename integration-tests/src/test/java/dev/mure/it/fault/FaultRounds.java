@@ -111,7 +111,7 @@ final class FaultRounds {
             ListNodesResponse nodes) {
 
         static Applied by(ManagerNode manager) {
-            ControlGrpc.ControlBlockingStub control = manager.control().withoutRepeats().withPatience(LIMIT).control();
+            ControlGrpc.ControlBlockingStub control = manager.control().withoutRetries().withTimeout(LIMIT).control();
             return new Applied(
                     control.getCluster(
                             GetClusterRequest.newBuilder().setConsistency(STALE).setStateDigest(true).build()),

@@ -1,32 +1,53 @@
 package dev.mure.lab.control;
 
-/** The Control API said no. */
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.RpcException;
+
+/** An error response of the Control API. */
 public final class ControlException extends RuntimeException {
 
     private final int status;
     private final String code;
+    private final FailureKind kind;
 
-    ControlException(int status, String code, String message) {
-        super(code + ": " + message);
-        this.status = status;
-        this.code = code;
+    private ControlException(RpcException error) {
+        super(error.code().text() + ": " + error.getMessage());
+        this.status = error.httpStatus();
+        this.code = error.code().text();
+        this.kind = FailureKind.of(error);
     }
 
-    /** Status of the HTTP answer. */
+    /** Returns an {@link IllegalStateException} instead if the response did not come from a manager. */
+    static RuntimeException of(RpcException error) {
+        return error.isFromManager()
+                ? new ControlException(error)
+                : new IllegalStateException(error.getMessage(), error);
+    }
+
+    /** Returns the HTTP status. */
     public int status() {
         return status;
     }
 
-    /** As the Connect protocol writes it, for example {@code not_found}. */
+    /** Returns the Connect error code, for example {@code not_found}. */
     public String code() {
         return code;
     }
 
-    /** Whether another manager, or the same a little later, may do better; a write is repeated with the same request id. */
+    /** Classifies the error for the retry policy. */
+    public FailureKind kind() {
+        return kind;
+    }
+
+    /** True if another manager, or the same one later, may succeed. Retry a write with the same request id. */
+    public boolean isRetryable() {
+        return kind != FailureKind.PERMANENT;
+    }
+
+    /** @deprecated use {@link #isRetryable} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // Its annotation is not a dependency of this library.
     public boolean passes() {
-        return switch (code) {
-            case "unavailable", "unknown", "deadline_exceeded" -> true;
-            default -> false;
-        };
+        return isRetryable();
     }
 }

@@ -1,4 +1,4 @@
-/** The Control API at the managers' own sockets, which answer whatever was done to the network, the clocks or the certificates. */
+/** The Control API at the managers' Unix sockets, which faults in the network, clocks or certificates do not affect. */
 @NullMarked
 package dev.mure.lab.control;
 

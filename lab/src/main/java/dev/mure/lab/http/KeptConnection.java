@@ -1,53 +1,43 @@
 package dev.mure.lab.http;
 
-import com.google.protobuf.ByteString;
-import java.io.BufferedInputStream;
+import dev.mure.client.transport.HttpConnection;
+import dev.mure.client.transport.HttpTarget;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.net.StandardSocketOptions;
-import java.net.UnixDomainSocketAddress;
-import java.nio.channels.Channels;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 
-/** One connection for one request after the other, as a client in a hurry keeps it. Waits as long as it takes; for one thread. */
+/**
+ * A keep-alive connection without a timeout. Not thread-safe.
+ *
+ * @deprecated use {@link HttpConnection}
+ */
+@Deprecated
 public final class KeptConnection implements Closeable {
 
-    private final SocketChannel channel;
-    private final InputStream in;
+    private final HttpConnection connection;
 
-    private KeptConnection(SocketAddress address) throws IOException {
-        channel = SocketChannel.open(address);
-        in = new BufferedInputStream(Channels.newInputStream(channel));
+    private KeptConnection(HttpTarget target) throws IOException {
+        connection = SocketHttp.connect(target, null);
     }
 
-    /** To a socket file. */
+    /** Connects to a Unix domain socket. */
     public static KeptConnection unix(Path socket) throws IOException {
-        return new KeptConnection(UnixDomainSocketAddress.of(socket));
+        return new KeptConnection(HttpTarget.unix(socket));
     }
 
-    /** To a port of this machine. */
+    /** Connects to a port of this host. */
     public static KeptConnection loopback(int port) throws IOException {
-        KeptConnection connection = new KeptConnection(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        connection.channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        return connection;
+        return new KeptConnection(HttpTarget.loopback(port));
     }
 
-    /** Sends a request and reads the whole answer. */
+    /** Sends a request and reads the complete response. */
     public HttpAnswer exchange(String method, String path, HttpBody body) throws IOException {
-        HttpExchange.write(channel, method, path, "keep-alive", body);
-        int status = HttpExchange.status(HttpExchange.line(in));
-        InputStream answer = HttpExchange.body(in, HttpExchange.headers(in));
-        ByteString bytes = ByteString.readFrom(answer);
-        return new HttpAnswer(status, bytes);
+        HttpConnection.Response response = connection.exchange(body.toRequest(method, path, "keep-alive"));
+        return new HttpAnswer(response.status(), response.body());
     }
 
     @Override
     public void close() throws IOException {
-        channel.close();
+        connection.close();
     }
 }

@@ -1,47 +1,66 @@
 package dev.mure.lab.http;
 
 import com.google.protobuf.ByteString;
+import dev.mure.client.transport.HttpConnection;
+import dev.mure.client.transport.HttpTarget;
+import dev.mure.client.transport.UnreachableException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
-/** Sends requests to one address, each over a connection of its own. Safe for use by several threads. */
+/**
+ * Sends requests to one address, each on its own connection. Thread-safe.
+ *
+ * @deprecated use {@link HttpConnection#exchange(HttpTarget, HttpConnection.Request, Duration)}
+ */
+@Deprecated
 public final class SocketHttp {
 
-    private final SocketAddress address;
+    private final HttpTarget target;
 
-    private SocketHttp(SocketAddress address) {
-        this.address = address;
+    private SocketHttp(HttpTarget target) {
+        this.target = target;
     }
 
-    /** Talks to a socket file. */
+    /** A client of a Unix domain socket. */
     public static SocketHttp unix(Path socket) {
-        return new SocketHttp(UnixDomainSocketAddress.of(socket));
+        return new SocketHttp(HttpTarget.unix(socket));
     }
 
-    /** Talks to a port of this machine. */
+    /** A client of a port of this host. */
     public static SocketHttp loopback(int port) {
-        return new SocketHttp(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        return new SocketHttp(HttpTarget.loopback(port));
     }
 
     /**
-     * Sends a request and reads the whole answer, whatever its status.
+     * Sends a request and reads the complete response, whatever its status.
      *
-     * @throws IOException
-     *             when there was no whole answer within the limit
+     * @throws IOException if the response is not complete within the timeout
      */
-    public HttpAnswer exchange(String method, String path, HttpBody body, Duration limit) throws IOException {
-        try (HttpExchange exchange = open(method, path, body, limit)) {
+    public HttpAnswer exchange(String method, String path, HttpBody body, Duration timeout) throws IOException {
+        try (HttpExchange exchange = open(method, path, body, timeout)) {
             return new HttpAnswer(exchange.status(), ByteString.readFrom(exchange.body()));
         }
     }
 
-    /** Sends a request and reads the head of the answer; the caller reads its body within the limit, and closes. */
-    public HttpExchange open(String method, String path, HttpBody body, Duration limit) throws IOException {
-        return HttpExchange.open(address, method, path, body, limit);
+    /** Sends a request and reads the response headers. The caller reads the body within the timeout, and closes it. */
+    public HttpExchange open(String method, String path, HttpBody body, Duration timeout) throws IOException {
+        HttpConnection connection = connect(target, timeout);
+        try {
+            return new HttpExchange(connection, connection.send(body.toRequest(method, path, "close")));
+        } catch (IOException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+    }
+
+    /** Throws the JDK's own exception, such as {@link java.net.ConnectException}, which existing callers may catch. */
+    static HttpConnection connect(HttpTarget target, @Nullable Duration timeout) throws IOException {
+        try {
+            return HttpConnection.open(target, timeout);
+        } catch (UnreachableException e) {
+            throw e.getCause() instanceof IOException cause ? cause : e;
+        }
     }
 }

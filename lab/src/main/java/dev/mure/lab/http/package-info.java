@@ -1,4 +1,4 @@
-/** A small HTTP/1.1 client for Unix sockets, which the JDK's own can't talk to. Knows nothing of Mure. */
+/** Deprecated facades over {@link dev.mure.client.transport.HttpConnection}. */
 @NullMarked
 package dev.mure.lab.http;
 

@@ -7,7 +7,7 @@ import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.control.ControlException;
-import dev.mure.lab.control.ManagerDoor;
+import dev.mure.lab.control.ManagerApi;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ListNodesRequest;
@@ -46,7 +46,7 @@ final class LeaderProbe {
     }
 
     private Optional<View> viewIfLeader(NodeCondition manager) {
-        ManagerDoor api = cluster.manager(manager.name()).door();
+        ManagerApi api = cluster.manager(manager.name()).api();
         try {
             GetSwarmStatusResponse status =
                     api.call("GetSwarmStatus", GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),

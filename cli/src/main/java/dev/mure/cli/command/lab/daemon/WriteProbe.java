@@ -10,7 +10,7 @@ import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Polling;
 import dev.mure.lab.control.ControlException;
-import dev.mure.lab.control.ManagerDoor;
+import dev.mure.lab.control.ManagerApi;
 import dev.mure.node.Deadline;
 import dev.mure.v1.CreateFileRequest;
 import dev.mure.v1.CreateFileResponse;
@@ -107,7 +107,7 @@ final class WriteProbe {
         synchronized (writeLock) {
             recordAttempt();
             try {
-                ManagerDoor api = selectManager();
+                ManagerApi api = selectManager();
                 removeBallast(api);
                 if (ballastBytes > 0) {
                     ballastMayExist = true;
@@ -130,14 +130,14 @@ final class WriteProbe {
      * Returns the API of a manager that should respond. If none should, rotates through all managers to verify that
      * none does.
      */
-    private ManagerDoor selectManager() {
+    private ManagerApi selectManager() {
         List<ManagerNode> candidates =
                 Expectation.candidates(nodes.get()).stream().map(node -> cluster.manager(node.name())).toList();
         List<ManagerNode> targets = candidates.isEmpty() ? cluster.managers() : candidates;
-        return targets.get(Math.floorMod(managerIndex, targets.size())).door();
+        return targets.get(Math.floorMod(managerIndex, targets.size())).api();
     }
 
-    private void incrementCounter(ManagerDoor api) throws IOException {
+    private void incrementCounter(ManagerApi api) throws IOException {
         String first = cluster.managers().getFirst().name();
         Node node =
                 api.call("ListNodes", ListNodesRequest.getDefaultInstance(), ListNodesResponse.parser(), CALL_TIMEOUT)
@@ -156,7 +156,7 @@ final class WriteProbe {
         recordAcknowledgement(value + 1);
     }
 
-    private void removeBallast(ManagerDoor api) throws IOException {
+    private void removeBallast(ManagerApi api) throws IOException {
         if (!ballastMayExist) {
             return;
         }
@@ -165,7 +165,7 @@ final class WriteProbe {
                     RemoveFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG).setFile(BALLAST).build(),
                     RemoveFileResponse.parser(), CALL_TIMEOUT);
         } catch (ControlException e) {
-            if (e.passes()) {
+            if (e.isRetryable()) {
                 throw e;
             }
         }

@@ -19,28 +19,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A manager at its gRPC port. */
-final class GrpcManager implements Manager {
+/** Calls a manager at its gRPC port. */
+final class GrpcTransport implements ManagerTransport {
 
-    private static final int PORT = 7370;
-    /** Every manager's certificate has this name, wherever it is reached. */
+    private static final int DEFAULT_PORT = 7370;
+    /** The name in every manager's certificate, regardless of its address. */
     static final String SERVER_NAME = "mure-manager";
     private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\p{XDigit}:.]+])(?::(\\d{1,5}))?");
 
     private final String address;
     private final CertificateFile certificate;
-    /** The last is in use. The others showed earlier certificates, and end with their calls. */
+    /** The last channel is in use. The others have older certificates, and close when their calls complete. */
     private final Deque<ManagedChannel> channels = new ArrayDeque<>();
-    private CertificateFile.@Nullable Content shown;
+    private CertificateFile.@Nullable Content credentialsInUse;
     private boolean closed;
 
-    GrpcManager(String address, CertificateFile certificate) {
+    GrpcTransport(String address, CertificateFile certificate) {
         Matcher parts = ADDRESS.matcher(address.strip());
         if (!parts.matches() || (parts.group(2) != null && Integer.parseInt(parts.group(2)) > 0xffff)) {
             throw new IllegalArgumentException(
-                    "manager '" + address + "': expected HOST or HOST:PORT, for example manager1:" + PORT);
+                    "manager '" + address + "': expected HOST or HOST:PORT, for example manager1:" + DEFAULT_PORT);
         }
-        this.address = parts.group(2) == null ? parts.group() + ':' + PORT : parts.group();
+        this.address = parts.group(2) == null ? parts.group() + ':' + DEFAULT_PORT : parts.group();
         this.certificate = certificate;
     }
 
@@ -49,20 +49,20 @@ final class GrpcManager implements Manager {
             throw Failures.closed();
         }
         CertificateFile.Content current = certificate.current();
-        if (!current.equals(shown)) {
-            channels.removeIf(earlier -> earlier.shutdown().isTerminated());
+        if (!current.equals(credentialsInUse)) {
+            channels.removeIf(old -> old.shutdown().isTerminated());
             channels.add(Grpc.newChannelBuilder(address, current.credentials())
                     .overrideAuthority(SERVER_NAME)
-                    .maxInboundMessageSize(MESSAGE_BYTES)
+                    .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                     .keepAliveTime(10, TimeUnit.SECONDS)
                     .keepAliveTimeout(5, TimeUnit.SECONDS)
                     .disableRetry()
                     .build());
-            shown = current;
+            credentialsInUse = current;
         }
         ManagedChannel channel = channels.getLast();
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            // gRPC's own pauses grow to two minutes, and a manager is back in seconds.
+            // Skip gRPC's reconnect backoff: it grows to two minutes, but a manager restarts in seconds.
             channel.enterIdle();
         }
         return channel;
@@ -74,10 +74,10 @@ final class GrpcManager implements Manager {
     }
 
     @Override
-    public <Q, R> Answers<R> open(MethodDescriptor<Q, R> method, Q request) {
+    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request) {
         BlockingClientCall<Q, R> call =
                 ClientCalls.blockingV2ServerStreamingCall(channel(), method, CallOptions.DEFAULT, request);
-        return new Answers<>() {
+        return new Responses<>() {
             @Override
             public @Nullable R next(Deadline deadline) {
                 try {
@@ -85,7 +85,7 @@ final class GrpcManager implements Manager {
                 } catch (StatusException e) {
                     throw e.getStatus().asRuntimeException(e.getTrailers());
                 } catch (TimeoutException e) {
-                    throw Failures.silent(e);
+                    throw Failures.timedOut(e);
                 } catch (InterruptedException e) {
                     throw Failures.interrupted();
                 }
@@ -93,7 +93,7 @@ final class GrpcManager implements Manager {
 
             @Override
             public void close() {
-                call.cancel("the client has read enough", null);
+                call.cancel("closed by the client", null);
             }
         };
     }

@@ -15,18 +15,18 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Answers what it was told to, one after the other, and is dead after that. It always tells the index of now. */
-final class ScriptedManager implements Manager {
+/** Plays back a script of responses and failures, and is unavailable afterwards. GetCluster always succeeds. */
+final class ScriptedTransport implements ManagerTransport {
 
     static final long INDEX = 17;
-    /** A stream ends well. */
+    /** Completes a stream successfully. */
     static final Object END = new Object();
 
     final List<Object> requests = new CopyOnWriteArrayList<>();
     private final String name;
     private final Queue<Object> script;
 
-    ScriptedManager(String name, Object... script) {
+    ScriptedTransport(String name, Object... script) {
         this.name = name;
         this.script = new ConcurrentLinkedQueue<>(List.of(script));
     }
@@ -40,9 +40,9 @@ final class ScriptedManager implements Manager {
     }
 
     @Override
-    public <Q, R> Answers<R> open(MethodDescriptor<Q, R> method, Q request) {
+    public <Q, R> Responses<R> open(MethodDescriptor<Q, R> method, Q request) {
         requests.add(request);
-        return new Answers<>() {
+        return new Responses<>() {
             @Override
             @SuppressWarnings("unchecked")
             public @Nullable R next(Deadline deadline) {

@@ -23,7 +23,7 @@ class CliArchitectureTest {
                 .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker..", "dev.mure.features",
                         "dev.mure.compose", "dev.mure.node", "dev.mure.spec",
                         "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
-                        "dev.mure.lab..",
+                        "dev.mure.lab..", "dev.mure.client.transport",
                         "com.google.protobuf",
                         "com.google.gson.stream",
                         "picocli",
@@ -49,6 +49,19 @@ class CliArchitectureTest {
                 .resideInAPackage("dev.mure.lab..").check(CLASSES);
         noClasses().should().callMethodWhere(target(rawReturnType("dev.mure.client.MureClient")))
                 .because("that client needs gRPC, and is not on the class path").check(CLASSES);
+    }
+
+    @Test
+    void theSharedTransportUsesNeitherGrpcNorSelectors() {
+        JavaClasses transport = new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())
+                .importPackages("dev.mure.client.transport");
+        classes().should().onlyDependOnClassesThat()
+                .resideInAnyPackage("dev.mure.client.transport", "dev.mure.v1", "com.google.protobuf",
+                        "com.google.gson.stream", "org.jspecify..", "java..")
+                .check(transport);
+        noClasses().should().dependOnClassesThat()
+                .haveNameMatching("java\\.net\\.http\\..*|java\\.nio\\.channels\\.Selector|.*Grpc(\\$.*)?")
+                .check(transport);
     }
 
     @Test

@@ -146,6 +146,6 @@ class MureTest extends TestWithManager {
         CliRun run = mure("service", "ls");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.BUG);
-        assertThat(run.err()).startsWith("mure: the answer to ListServices can't be read: ").containsOnlyOnce("\n");
+        assertThat(run.err()).startsWith("mure: cannot parse the response to ListServices: ").containsOnlyOnce("\n");
     }
 }

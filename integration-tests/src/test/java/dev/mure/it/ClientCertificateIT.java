@@ -131,7 +131,7 @@ class ClientCertificateIT {
             Path file = directory.path().resolve("eve.pem");
             other.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve").succeeded();
             assertRefused(stranger.with("MURE_CERT", file.toString()).run("--host", address, "service", "ls"),
-                    address + " is no manager of the cluster that the CA of " + file + " stands for");
+                    address + " is not a manager of the cluster whose CA is in " + file);
         }
     }
 }

@@ -81,7 +81,7 @@ public final class Invocation {
 
     /** Returns a client that presents the given credentials instead of {@code MURE_CERT}. */
     public ControlClient clientWithCredentials(ClientCredentials credentials, String origin) {
-        return new ControlClient(Endpoints.showing(credentials, origin, hosts, context, environment),
+        return new ControlClient(Endpoints.withCredentials(credentials, origin, hosts, context, environment),
                 environment.time());
     }
 

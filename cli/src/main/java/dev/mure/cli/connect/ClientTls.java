@@ -24,8 +24,8 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a client shows itself to managers, and knows them: by the cluster's authority, which gives certificates for servers to managers
- * only. Names and addresses don't count, as between nodes. Made at first use: most commands go over a socket.
+ * The client's TLS configuration. Managers are authenticated by the cluster's CA, which issues server certificates only
+ * to managers; as between nodes, host names are not verified. Loaded lazily, because most commands use a Unix socket.
  */
 public final class ClientTls {
     static final String PROTOCOL = "TLSv1.3";
@@ -33,9 +33,9 @@ public final class ClientTls {
     private static final char[] NO_PASSWORD = {};
 
     private final ClientCredentials credentials;
-    /** Where they come from, for messages: a context or a file. */
+    /** The source of the credentials, for messages: a context or a file. */
     private final String origin;
-    private @Nullable SSLSocketFactory sockets;
+    private @Nullable SSLSocketFactory socketFactory;
 
     ClientTls(ClientCredentials credentials, String origin) {
         this.credentials = credentials;
@@ -46,28 +46,28 @@ public final class ClientTls {
         return origin;
     }
 
-    synchronized SSLSocketFactory sockets() {
-        if (sockets == null) {
-            sockets = load();
+    synchronized SSLSocketFactory socketFactory() {
+        if (socketFactory == null) {
+            socketFactory = load();
         }
-        return sockets;
+        return socketFactory;
     }
 
     private SSLSocketFactory load() {
         try {
             X509Certificate certificate = certificates(credentials.certificate()).getFirst();
             if (Instant.now().isAfter(certificate.getNotAfter().toInstant())) {
-                throw new CommandException(ExitCode.FAILURE, "the client certificate of " + origin + " has expired on "
+                throw new CommandException(ExitCode.FAILURE, "the client certificate of " + origin + " expired on "
                         + certificate.getNotAfter().toInstant()
-                        + ": have another made with 'mure swarm client-certificate' on a manager");
+                        + ": create a new one with 'mure swarm client-certificate' on a manager");
             }
-            KeyStore own = empty();
-            own.setKeyEntry("client", key(credentials.key()), NO_PASSWORD, new Certificate[]{certificate});
+            KeyStore keyStore = emptyKeyStore();
+            keyStore.setKeyEntry("client", key(credentials.key()), NO_PASSWORD, new Certificate[]{certificate});
             KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-            keys.init(own, NO_PASSWORD);
-            KeyStore trusted = empty();
-            for (X509Certificate authority : certificates(credentials.ca())) {
-                trusted.setCertificateEntry(authority.getSerialNumber().toString(), authority);
+            keys.init(keyStore, NO_PASSWORD);
+            KeyStore trusted = emptyKeyStore();
+            for (X509Certificate ca : certificates(credentials.ca())) {
+                trusted.setCertificateEntry(ca.getSerialNumber().toString(), ca);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(trusted);
@@ -76,11 +76,11 @@ public final class ClientTls {
             return context.getSocketFactory();
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw new CommandException(ExitCode.FAILURE,
-                    "the client certificate of " + origin + " can't be used: " + e.getMessage());
+                    "the client certificate of " + origin + " cannot be used: " + e.getMessage());
         }
     }
 
-    private static KeyStore empty() throws GeneralSecurityException, IOException {
+    private static KeyStore emptyKeyStore() throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         return store;

@@ -1,5 +1,6 @@
 package dev.mure.cli.connect;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -7,259 +8,218 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
+import dev.mure.client.transport.Code;
+import dev.mure.client.transport.ConnectCall;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.ManagerRing;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RetryBudget;
+import dev.mure.client.transport.RpcException;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
-import dev.mure.node.Deadline;
 import dev.mure.node.UnresponsiveManager;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ManagerStatus;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Control API as the command line calls it. A dead manager makes it ask the next, a cluster without a leader makes it try
- * again for a while; so a killed leader is not seen by the user. A write is repeated with the same bytes and so with the same
- * request id, which makes it harmless.
+ * The CLI's client of the Control API. Calls follow the shared {@link Retries} policy, so users do not notice a
+ * failover. A write is retried with the same bytes and therefore the same request id, which makes it idempotent.
  */
 public final class ControlClient {
-    /** How long one call is tried. An election takes a second. */
-    static final Duration TIMEOUT = Duration.ofSeconds(10);
-    /** How long one of several managers may stay silent before the next is asked. */
-    static final Duration TIMEOUT_WITH_ONE = Duration.ofSeconds(4);
-    /** How much longer a registry may take that is asked for an image. */
-    private static final Duration LOOKING_UP = Duration.ofSeconds(10);
-    /** How much longer managers may wait for the tasks of a service that was removed just before. */
-    public static final Duration STOPPING = Duration.ofSeconds(16);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
-    static final String SERVICE = "/mure.v1.Control/";
+    /** The budget of one call. An election takes about a second. */
+    public static final RetryBudget DEFAULT_BUDGET = RetryBudget.failFast(Duration.ofSeconds(10));
+    /** Extra time for a manager to wait until the tasks of a just-removed service have stopped. */
+    public static final Duration TASK_STOP_TIME = Duration.ofSeconds(16);
+    /** Extra time for a manager to resolve an image at a registry. */
+    private static final Duration IMAGE_LOOKUP_TIME = Duration.ofSeconds(10);
 
-    private final Managers managers;
-    private final ControlStreams streams;
-    private final TimeSource time;
-    /** Whether a write of this run was answered: from then on nothing may end as if nothing had been changed. */
+    private final ManagerRing<Endpoint> managers;
+    private final Retries.Timer timer;
+    /** True once a write has succeeded. From then on, no error may suggest that nothing was changed. */
     private boolean changed;
 
     public ControlClient(List<Endpoint> endpoints, TimeSource time) {
-        this.managers = new Managers(endpoints);
-        this.streams = new ControlStreams(managers);
-        this.time = time;
+        this.managers = new ManagerRing<>(endpoints);
+        this.timer = new Retries.Timer() {
+            @Override
+            public long nanoTime() {
+                return time.nanoTime();
+            }
+
+            @Override
+            public void sleep(Duration delay) {
+                time.sleep(delay);
+            }
+        };
     }
 
     /**
-     * Asks for something.
+     * Calls the unary method that the type of the request selects.
      *
-     * @param empty answer to that request
+     * @param prototype default instance of the response type
      */
-    public <R extends Message> R call(Message request, R empty) {
-        return call(request, empty, Duration.ZERO);
+    public <R extends Message> R call(Message request, R prototype) {
+        return call(request, prototype, Duration.ZERO);
     }
 
-    /** @param extra time that the answer may take beyond the usual */
-    public <R extends Message> R call(Message request, R empty, Duration extra) {
+    /** @param processingTime time that the manager may need beyond the usual timeout */
+    public <R extends Message> R call(Message request, R prototype, Duration processingTime) {
         String method = MethodRules.methodOf(request);
         boolean write = false;
         if (!MethodRules.isReadOnly(method)) {
-            MethodDescriptor rules = MethodRules.controlMethodOf(request);
-            write = MethodRules.isMutating(rules);
-            if (MethodRules.requiresLeader(rules)) {
-                requireKnown(request);
+            MethodDescriptor descriptor = MethodRules.controlMethodOf(request);
+            write = MethodRules.isMutating(descriptor);
+            if (MethodRules.requiresLeader(descriptor)) {
+                requireLeaderSupports(request);
             }
         }
-        byte[] answer = new Attempts(method, "application/proto", request.toByteArray(), write, extra).untilAnswered();
+        ByteString response = send(method, ConnectCall.PROTO, request.toByteString(), write, processingTime);
         changed |= write;
         try {
-            @SuppressWarnings("unchecked") // A message parses its own type.
-            R whole = (R) empty.getParserForType().parseFrom(answer);
-            return whole;
+            return parse(response, prototype);
         } catch (InvalidProtocolBufferException e) {
-            throw new CommandException(ExitCode.BUG,
-                    "the answer to " + method + " can't be read: " + e.getMessage());
+            throw new CommandException(ExitCode.BUG, "cannot parse the response to " + method + ": " + e.getMessage());
         }
     }
 
-    /** Passes somebody else's request on, and gives the answer as it comes: both in JSON. */
-    public byte[] passOn(MethodDescriptor method, byte[] json) {
-        boolean looksUp = method.getName().equals("UpdateService") || method.getName().equals("PlanUpdate");
-        return new Attempts(method.getName(), "application/json", json, MethodRules.isMutating(method),
-                looksUp ? LOOKING_UP : Duration.ZERO).untilAnswered();
+    /** Calls a unary method for another client, with the request and the response in JSON. */
+    public byte[] proxy(MethodDescriptor method, byte[] json) {
+        boolean resolvesImage = method.getName().equals("UpdateService") || method.getName().equals("PlanUpdate");
+        return send(method.getName(), ConnectCall.JSON, ByteString.copyFrom(json), MethodRules.isMutating(method),
+                resolvesImage ? IMAGE_LOOKUP_TIME : Duration.ZERO).toByteArray();
     }
 
-    /** How much longer a request may take for which a registry is asked for an image. */
-    public static Duration lookingUp(ImageChoice choice) {
-        return choice == ImageChoice.IMAGE_CHOICE_LOOK_UP ? LOOKING_UP : Duration.ZERO;
-    }
-
-    /** For what one manager does for itself: if there were others, they would be asked next. */
-    public void requireOne(String command) {
-        if (managers.count() != 1) {
-            throw new CliUsageException(
-                    "'" + command + "' is about one manager, and there are several addresses (" + managers
-                            + "): name the one with --host");
-        }
-    }
-
-    /** An older leader would pass over what it does not know, without a word. A newer one asks the other managers itself. */
-    private void requireKnown(Message request) {
-        NewFields wanted = NewFields.of(request);
-        if (wanted.level() > FeatureLevel.FIRST) {
-            GetSwarmStatusResponse swarm =
-                    call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance());
-            for (ManagerStatus manager : swarm.getManagersList()) {
-                if (manager.getLeader() && FeatureLevel.of(manager.getFeatureLevel()) < wanted.level()) {
-                    throw new CommandException(ExitCode.FAILURE,
-                            wanted.summary() + ": needs a newer version on " + manager.getNodeName());
-                }
-            }
-        }
-    }
-
-    /** The calls whose answers come bit by bit. */
     public ControlStreams streams() {
-        return streams;
+        return new ControlStreams(this);
     }
 
-    /** The addresses, for messages. */
+    /** Starts the retries of a stream that the caller resumes itself; see {@link ControlStreams#open}. */
+    public Retries<Endpoint> newRetries(RetryBudget budget) {
+        return new Retries<>(managers, budget, timer);
+    }
+
+    /** Returns the extra processing time of a request that may resolve an image at a registry. */
+    public static Duration imageLookupTime(ImageChoice choice) {
+        return choice == ImageChoice.IMAGE_CHOICE_LOOK_UP ? IMAGE_LOOKUP_TIME : Duration.ZERO;
+    }
+
+    /** Rejects several addresses for a command that acts on the manager it calls: a failover would hit another one. */
+    public void requireSingleManager(String command) {
+        if (managers.size() != 1) {
+            throw new CliUsageException("'" + command + "' applies to one manager, but there are several addresses ("
+                    + managers + "): select one with --host");
+        }
+    }
+
+    /** Lists the addresses, for messages. */
     public String addresses() {
         return managers.toString();
     }
 
-    /** How many addresses there are. */
     public int managerCount() {
-        return managers.count();
+        return managers.size();
     }
 
-    /** The end of a command that can't see any more what becomes of a change that was made. */
-    public CommandException lostContact(String why) {
+    /** Returns the error for a command that has changed nothing and cannot reach a manager. */
+    public CommandException unreachable(String reason) {
+        return new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + reason);
+    }
+
+    /** Returns the error for a command that has made a change and can no longer follow its progress. */
+    public CommandException lostContact(String reason) {
         return new CommandException(ExitCode.OUTCOME_UNKNOWN, "lost contact with the managers at " + managers + " ("
-                + why
-                + "): what was asked for goes on in the cluster; look at it through another manager or when this one is back");
+                + reason + "): the change continues in the cluster; check it through another manager, or when this"
+                + " one is back");
     }
 
-    /** The tries of one call. */
-    private final class Attempts {
-        private final String method;
-        private final String type;
-        private final byte[] request;
-        private final boolean write;
-        private final Duration timeout;
-        private final Duration timeoutWithOne;
-        private final Deadline deadline;
-        /** Whether a manager may have carried a write out without our seeing the answer. */
-        private boolean outcomeUnknown;
-        private @Nullable ControlException lastAnswer;
-        private @Nullable String lastTrouble;
+    /** Describes a connection failure. With several managers, the last failure would be an arbitrary one. */
+    String describe(IOException failure) {
+        return managers.size() == 1 ? String.valueOf(failure.getMessage()) : "none responds";
+    }
 
-        Attempts(String method, String type, byte[] request, boolean write, Duration extra) {
-            this.method = method;
-            this.type = type;
-            this.request = request;
-            this.write = write;
-            this.timeout = TIMEOUT.plus(extra);
-            this.timeoutWithOne = TIMEOUT_WITH_ONE.plus(extra);
-            this.deadline = Deadline.after(timeout, time::nanoTime);
+    @SuppressWarnings("unchecked") // A message's parser returns that message's type.
+    static <R extends Message> R parse(ByteString bytes, R prototype) throws InvalidProtocolBufferException {
+        return (R) prototype.getParserForType().parseFrom(bytes);
+    }
+
+    /** An older leader would silently ignore unknown fields. A newer leader checks the other managers itself. */
+    private void requireLeaderSupports(Message request) {
+        NewFields required = NewFields.of(request);
+        if (required.level() > FeatureLevel.FIRST) {
+            GetSwarmStatusResponse swarm =
+                    call(GetSwarmStatusRequest.getDefaultInstance(), GetSwarmStatusResponse.getDefaultInstance());
+            for (ManagerStatus manager : swarm.getManagersList()) {
+                if (manager.getLeader() && FeatureLevel.of(manager.getFeatureLevel()) < required.level()) {
+                    throw new CommandException(ExitCode.FAILURE,
+                            required.summary() + ": needs a newer version on " + manager.getNodeName());
+                }
+            }
         }
+    }
 
-        byte[] untilAnswered() {
-            long pause = FIRST_PAUSE.toNanos();
-            while (true) {
-                boolean someoneThere = false;
-                boolean hope = true;
-                for (int i = 0; i < managers.count() && !deadline.isExpired(); i++) {
-                    int position = managers.position(i);
-                    try {
-                        byte[] answer = attempt(managers.at(position));
-                        managers.prefer(position);
-                        return answer;
-                    } catch (ConnectFailure e) {
-                        lastTrouble = e.reason();
-                    } catch (IOException e) {
-                        someoneThere = true;
-                        hope = true;
-                        outcomeUnknown = write;
-                        lastTrouble = String.valueOf(e.getMessage());
-                    } catch (ControlException e) {
-                        hope = (someoneThere && hope) || !e.inVain();
-                        someoneThere = true;
-                        remember(e);
+    private ByteString send(String method, String codec, ByteString request, boolean write, Duration processingTime) {
+        RetryBudget budget = DEFAULT_BUDGET.plusProcessingTime(processingTime);
+        Retries<Endpoint> retries = newRetries(budget);
+        RpcException lastError = null;
+        boolean connected = false;
+        boolean outcomeUnknown = false;
+        while (true) {
+            Duration timeout = retries.attemptTimeout();
+            try (ConnectCall call = ConnectCall.connect(retries.manager(), method, timeout)) {
+                ByteString response = call.unary(codec, request, timeout.toMillis());
+                retries.onSuccess();
+                return response;
+            } catch (IOException e) {
+                FailureKind kind = FailureKind.of(e);
+                connected |= kind != FailureKind.UNREACHABLE;
+                if (e instanceof RpcException error) {
+                    // UNKNOWN is permanent only for an evicted request id, which is reported as an unknown outcome.
+                    if (kind == FailureKind.PERMANENT && error.code() != Code.UNKNOWN) {
+                        throw new ControlApiException(error);
                     }
+                    lastError = error;
+                    outcomeUnknown |= write && error.code() != Code.UNAVAILABLE;
+                } else {
+                    outcomeUnknown |= write && kind != FailureKind.UNREACHABLE;
                 }
-                if (!someoneThere || !hope || deadline.remaining().toNanos() <= pause) {
-                    throw failure(someoneThere);
+                if (!retries.shouldRetry(kind)) {
+                    throw outcomeUnknown
+                            ? responseLost(method, lastError != null ? lastError : e)
+                            : exhausted(budget, lastError, e, connected);
                 }
-                time.sleep(Duration.ofNanos(pause));
-                pause = Math.min(2 * pause, LONGEST_PAUSE.toNanos());
-            }
-        }
-
-        /** Keeps an error that may pass, throws another. */
-        private void remember(ControlException answer) {
-            switch (answer.code()) {
-                case UNAVAILABLE -> lastAnswer = answer;
-                case DEADLINE_EXCEEDED, UNKNOWN -> {
-                    outcomeUnknown |= write;
-                    lastAnswer = answer;
-                }
-                default -> throw answer;
-            }
-        }
-
-        private CommandException failure(boolean someoneThere) {
-            if (outcomeUnknown) {
-                String why = lastAnswer != null ? lastAnswer.getMessage() : lastTrouble;
-                return new CommandException(ExitCode.OUTCOME_UNKNOWN,
-                        "the answer to " + method + " was lost (" + why
-                                + "): the change may have been made or not; look before you repeat it");
-            }
-            if (lastAnswer != null) {
-                String why = lastAnswer.getMessage();
-                if (changed) {
-                    return lostContact(why);
-                }
-                if (lastAnswer.inVain()) {
-                    return lastAnswer;
-                }
-                return new CommandException(ExitCode.UNREACHABLE,
-                        "no manager could answer within " + timeout.toSeconds() + " seconds"
-                                + (why.isEmpty() ? "" : ": " + why));
-            }
-            String why = managers.count() == 1 && lastTrouble != null ? lastTrouble : "none answers";
-            if (changed) {
-                return lostContact(why);
-            }
-            return new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + why
-                    + (someoneThere
-                            ? ""
-                            : "; " + ConnectionAdvice.whereNobodyAnswers(managers.at(0), UnresponsiveManager.LOCAL)));
-        }
-
-        private byte[] attempt(Endpoint endpoint) throws IOException {
-            Duration timeout = managers.count() > 1 ? deadline.remaining(timeoutWithOne) : deadline.remaining();
-            try (HttpConnection connection = HttpConnection.open(endpoint, timeout)) {
-                int status = connection.post(SERVICE + method, type, timeout.toMillis(), request);
-                byte[] body = connection.readBody();
-                if (status == 200 && connection.contentType().equals(type)) {
-                    return body;
-                }
-                throw error(endpoint, method, status, body);
             }
         }
     }
 
-    /** What an answer means that is not the one asked for. */
-    static ControlException error(Endpoint endpoint, String method, int status, byte[] body) {
-        ControlException error = status == 200 ? null : ErrorBody.ofUnary(new String(body, StandardCharsets.UTF_8));
-        if (error != null) {
-            return error;
+    private static CommandException responseLost(String method, IOException failure) {
+        return new CommandException(ExitCode.OUTCOME_UNKNOWN, "the response to " + method + " was lost ("
+                + failure.getMessage() + "): the change may or may not have been made; check before you retry");
+    }
+
+    /** Returns the error for a call that certainly had no effect. */
+    private CommandException exhausted(RetryBudget budget, @Nullable RpcException lastError, IOException lastFailure,
+            boolean connected) {
+        String reason = lastError != null ? lastError.getMessage() : describe(lastFailure);
+        if (changed) {
+            return lostContact(reason);
         }
-        Code code = status == 200 ? Code.UNIMPLEMENTED : Code.ofHttpStatus(status);
-        return new ControlException(code,
-                endpoint + " answered " + method + " with HTTP status " + status + " and no answer of a Mure manager");
+        if (lastError == null) {
+            return unreachable(connected
+                    ? reason
+                    : reason + "; "
+                            + ConnectionAdvice.forUnreachable(managers.all().getFirst(), UnresponsiveManager.LOCAL));
+        }
+        if (FailureKind.of(lastError) == FailureKind.OUT_OF_SERVICE) {
+            return new ControlApiException(lastError);
+        }
+        return new CommandException(ExitCode.UNREACHABLE, "no manager was available within "
+                + budget.timeout().toSeconds() + " seconds" + (reason.isEmpty() ? "" : ": " + reason));
     }
 }

@@ -1,126 +1,131 @@
 package dev.mure.cli.connect;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
-import dev.mure.cli.process.CommandException;
-import dev.mure.cli.process.ExitCode;
-import dev.mure.v1.BackUpClusterRequest;
-import dev.mure.v1.BackUpClusterResponse;
-import dev.mure.v1.ExecRequest;
-import dev.mure.v1.ForwardRequest;
-import dev.mure.v1.ReadLogsRequest;
-import dev.mure.v1.ReadLogsResponse;
-import dev.mure.v1.ServiceProgress;
-import dev.mure.v1.TaskOutput;
-import dev.mure.v1.WatchClusterRequest;
-import dev.mure.v1.WatchClusterResponse;
-import dev.mure.v1.WatchEventsRequest;
-import dev.mure.v1.WatchEventsResponse;
-import dev.mure.v1.WatchServiceRequest;
+import com.google.protobuf.Message;
+import dev.mure.client.transport.Code;
+import dev.mure.client.transport.ConnectCall;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RetryBudget;
+import dev.mure.client.transport.RpcException;
+import dev.mure.features.MethodRules;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/** The calls of the Control API that stream. None is repeated here: only who reads knows where to go on. */
+/**
+ * The streaming calls of the Control API. As for unary calls, the type of the request selects the method, and
+ * {@code prototype} is the default instance of the response type.
+ */
 public final class ControlStreams {
-    private final Managers managers;
+    /** An idle stream is reopened, because a manager that disappears sends no notice. */
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(1);
+    private static final RetryBudget FOLLOW_BUDGET = RetryBudget.waitForReady(Duration.ofMinutes(2));
 
-    ControlStreams(Managers managers) {
-        this.managers = managers;
+    private final ControlClient client;
+
+    ControlStreams(ControlClient client) {
+        this.client = client;
     }
 
     /**
-     * Opens a stream at one manager, without repeating.
+     * Makes one attempt to open a server stream, for callers that resume it themselves.
      *
-     * @param tries counts up over tries, so that each asks another manager
-     * @throws ConnectFailure when nobody is there
-     * @throws IOException when that manager breaks off; {@code UNAVAILABLE} is one of these
-     * @throws ControlException when it answers with another error
+     * @throws IOException on a retryable failure
+     * @throws ControlApiException on a permanent error
      */
-    public MessageStream<ServiceProgress> watchService(WatchServiceRequest request, int tries) throws IOException {
-        return open("WatchService", request, ServiceProgress.parser(), tries, ControlClient.TIMEOUT_WITH_ONE);
-    }
-
-    /** The same for all services and nodes. */
-    public MessageStream<WatchClusterResponse> watchCluster(int tries) throws IOException {
-        return open("WatchCluster", WatchClusterRequest.getDefaultInstance(), WatchClusterResponse.parser(), tries,
-                ControlClient.TIMEOUT_WITH_ONE);
-    }
-
-    /** The same for events. */
-    public MessageStream<WatchEventsResponse> watchEvents(WatchEventsRequest request, int tries) throws IOException {
-        return open("WatchEvents", request, WatchEventsResponse.parser(), tries, ControlClient.TIMEOUT_WITH_ONE);
-    }
-
-    /** The same for what tasks write. */
-    public MessageStream<ReadLogsResponse> readLogs(ReadLogsRequest request, int tries) throws IOException {
-        return open("ReadLogs", request, ReadLogsResponse.parser(), tries, ControlClient.TIMEOUT_WITH_ONE);
+    public <R extends Message> MessageStream<R> open(Message request, R prototype, Retries<Endpoint> retries)
+            throws IOException {
+        return MessageStream.of(start(MethodRules.methodOf(request), ConnectCall.PROTO, request.toByteString(), retries),
+                prototype);
     }
 
     /**
-     * Opens a stream of the whole state at one manager.
+     * Reads a server stream to its end, and resumes it at the next manager whenever it breaks.
      *
-     * @param tries counts up over tries, so that each asks another manager
-     * @throws CommandException when nobody answers at the only address that there is
-     * @throws IOException when that manager can't be reached or breaks off; another one may do better
-     * @throws ControlException when it answers with another error
+     * @param request called for each attempt; requests only what has not been received yet
      */
-    public MessageStream<BackUpClusterResponse> backUpCluster(int tries) throws IOException {
-        try {
-            return open("BackUpCluster", BackUpClusterRequest.getDefaultInstance(), BackUpClusterResponse.parser(),
-                    tries, ControlClient.TIMEOUT);
-        } catch (ConnectFailure e) {
-            if (managers.count() == 1) {
-                throw new CommandException(ExitCode.UNREACHABLE,
-                        "cannot reach a manager at " + managers + ": " + e.reason());
+    public <R extends Message> void follow(Supplier<? extends Message> request, R prototype, Consumer<R> consumer) {
+        // Fails fast only if there is no manager from the start.
+        Retries<Endpoint> retries = client.newRetries(FOLLOW_BUDGET.withUnreachableTimeout(Duration.ZERO));
+        while (true) {
+            try (MessageStream<R> stream = open(request.get(), prototype, retries)) {
+                for (R message = stream.next(IDLE_TIMEOUT); message != null; message = stream.next(IDLE_TIMEOUT)) {
+                    consumer.accept(message);
+                    retries.onMessage();
+                    retries.setBudget(FOLLOW_BUDGET);
+                }
+                return;
+            } catch (IOException e) {
+                if (!retries.shouldRetry(FailureKind.of(e))) {
+                    throw client.unreachable(String.valueOf(e.getMessage()));
+                }
             }
-            throw e;
         }
     }
 
-    private <T> MessageStream<T> open(String method, MessageLite request, Parser<T> parser, int tries,
-            Duration timeout) throws IOException {
-        int position = managers.position(tries);
-        MessageStream<T> stream =
-                MessageStream.open(managers.at(position), ControlClient.SERVICE + method, request, parser, timeout);
-        managers.prefer(position);
-        return stream;
+    /**
+     * Opens a server stream for another client, with the request and the messages in JSON.
+     *
+     * @param skipPreferred true to start at the next manager, because that client has given up on the preferred one
+     */
+    public MessageStream<ByteString> proxy(String method, byte[] json, boolean skipPreferred) {
+        Retries<Endpoint> retries = client.newRetries(ControlClient.DEFAULT_BUDGET);
+        if (skipPreferred) {
+            retries.restartAtNextManager();
+        }
+        return untilOpen(retries, () -> new MessageStream<>(
+                start(method, ConnectCall.JSON, ByteString.copyFrom(json), retries), bytes -> bytes));
     }
 
-    /** Passes somebody else's request on, and gives the answers as they come: both in JSON. Tries and errors are as above. */
-    public MessageStream<ByteString> passOn(String method, byte[] json, int tries) throws IOException {
-        int position = managers.position(tries);
-        MessageStream<ByteString> stream = MessageStream.open(managers.at(position), ControlClient.SERVICE + method,
-                "application/connect+json", json, bytes -> bytes, ControlClient.TIMEOUT_WITH_ONE);
-        managers.prefer(position);
-        return stream;
-    }
-
-    /** Opens a stream to a command in a task, at the first manager that answers. */
-    public DuplexStream<TaskOutput> exec(ExecRequest first) {
-        return duplex("Exec", first);
-    }
-
-    /** Opens a connection to a port of a task. */
-    public DuplexStream<TaskOutput> forward(ForwardRequest first) {
-        return duplex("Forward", first);
-    }
-
-    private DuplexStream<TaskOutput> duplex(String method, MessageLite first) {
-        String trouble = "none answers";
-        for (int tries = 0; tries < managers.count(); tries++) {
-            int position = managers.position(tries);
+    /** Opens a bidirectional stream and sends its first message. It is never resumed: its input cannot be replayed. */
+    public <R extends Message> DuplexStream<R> duplex(Message first, R prototype) {
+        Retries<Endpoint> retries = client.newRetries(ControlClient.DEFAULT_BUDGET);
+        return untilOpen(retries, () -> {
+            ConnectCall call =
+                    ConnectCall.connect(retries.manager(), MethodRules.methodOf(first), retries.attemptTimeout());
             try {
-                DuplexStream<TaskOutput> stream =
-                        DuplexStream.open(managers.at(position), ControlClient.SERVICE + method,
-                                TaskOutput.parser(), ControlClient.TIMEOUT_WITH_ONE);
-                stream.send(first);
-                managers.prefer(position);
+                call.startDuplex().send(first.toByteString());
+                return new DuplexStream<>(call, prototype);
+            } catch (IOException e) {
+                call.close();
+                throw ControlApiException.requireRetryable(e);
+            }
+        });
+    }
+
+    private static ConnectCall start(String method, String codec, ByteString request, Retries<Endpoint> retries)
+            throws IOException {
+        try {
+            return ConnectCall.connect(retries.manager(), method, retries.attemptTimeout()).startStream(codec, request);
+        } catch (IOException e) {
+            throw ControlApiException.requireRetryable(e);
+        }
+    }
+
+    private interface Attempt<T> {
+        T open() throws IOException;
+    }
+
+    private <T> T untilOpen(Retries<Endpoint> retries, Attempt<T> attempt) {
+        RpcException lastError = null;
+        while (true) {
+            try {
+                T stream = attempt.open();
+                retries.onSuccess();
                 return stream;
             } catch (IOException e) {
-                trouble = String.valueOf(e.getMessage());
+                if (e instanceof RpcException error) {
+                    lastError = error;
+                }
+                if (!retries.shouldRetry(FailureKind.of(e))) {
+                    // The response of a live manager is more informative than the connection error of a dead one.
+                    throw lastError != null
+                            ? new ControlApiException(Code.UNAVAILABLE, lastError.getMessage())
+                            : client.unreachable(client.describe(e));
+                }
             }
         }
-        throw new CommandException(ExitCode.UNREACHABLE, "cannot reach a manager at " + managers + ": " + trouble);
     }
 }

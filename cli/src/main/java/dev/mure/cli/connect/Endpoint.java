@@ -1,26 +1,25 @@
 package dev.mure.cli.connect;
 
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.client.transport.HttpTarget;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ByteChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/** Where a manager may answer. As a text it is what a user writes. */
-public sealed interface Endpoint {
+/** The address of a manager. {@code toString()} returns the form that users write. */
+public sealed interface Endpoint extends HttpTarget {
 
-    /** A socket file on this machine. */
+    /** A Unix domain socket. */
     record UnixSocket(Path path) implements Endpoint {
         @Override
         public SocketAddress address() {
             return UnixDomainSocketAddress.of(path);
-        }
-
-        @Override
-        public String hostHeader() {
-            return "localhost";
         }
 
         @Override
@@ -29,7 +28,7 @@ public sealed interface Endpoint {
         }
     }
 
-    /** Clear HTTP to this machine: the end of a tunnel to a manager's socket. Managers offer none. */
+    /** Plaintext HTTP on loopback: the local end of a tunnel to a manager's socket. Managers do not serve it. */
     record Tcp(String host, int port) implements Endpoint {
         @Override
         public SocketAddress address() {
@@ -60,22 +59,21 @@ public sealed interface Endpoint {
         }
 
         @Override
+        public ByteChannel handshake(SocketChannel channel) throws IOException {
+            return TlsChannel.handshake(channel, this);
+        }
+
+        @Override
         public String toString() {
             return "tcp://" + hostHeader();
         }
     }
 
-    /** What to connect to. Looks a host name up. */
-    SocketAddress address();
-
-    /** The value of the HTTP header {@code Host}. */
-    String hostHeader();
-
     /**
-     * Reads {@code unix://PATH}, {@code tcp://HOST:PORT} or {@code http://HOST:PORT}.
+     * Parses {@code unix://PATH}, {@code tcp://HOST:PORT} or {@code http://HOST:PORT}.
      *
-     * @param source where the text stood, for the error: {@code --host} or {@code MURE_HOST}
-     * @param tls finds what TLS needs, or fails with a line that says what is missing
+     * @param source the origin of the text, for error messages: {@code --host} or {@code MURE_HOST}
+     * @param tls loads the TLS configuration, or throws an error that names what is missing
      */
     static Endpoint parse(String text, String source, Supplier<ClientTls> tls) {
         if (text.startsWith("unix://")) {
@@ -90,7 +88,7 @@ public sealed interface Endpoint {
             Tcp tcp = tcp(text, text.substring("http://".length()), source);
             if (!isLoopback(tcp.host())) {
                 throw new CliUsageException("\"" + text + "\" in " + source
-                        + " is clear HTTP, which is for this machine only: use tcp://HOST:PORT with a client certificate");
+                        + " is plaintext HTTP, which is only for loopback: use tcp://HOST:PORT with a client certificate");
             }
             return tcp;
         } else if (text.startsWith("tcp://")) {
@@ -123,7 +121,7 @@ public sealed interface Endpoint {
         throw invalid(text, source);
     }
 
-    /** By its form, without looking a name up. */
+    /** Checks only the syntax, without resolving a name. */
     private static boolean isLoopback(String host) {
         return host.equals("localhost") || host.equals("::1")
                 || (host.startsWith("127.") && isNumeric(host));

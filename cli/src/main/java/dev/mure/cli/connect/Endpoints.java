@@ -19,35 +19,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which managers a command talks to, in Docker's order: {@code --host}, {@code --context}, {@code MURE_HOST}, {@code MURE_CONTEXT}, the
- * chosen context, the socket in the user's own data directory, that of the machine's service.
+ * Selects the managers of a command, in Docker's order of precedence: {@code --host}, {@code --context}, {@code
+ * MURE_HOST}, {@code MURE_CONTEXT}, the current context, the socket in the user's data directory, the socket of the
+ * system service.
  */
 public final class Endpoints {
-    /** Where the installed service has its socket, for the members of a group. */
-    private static final Path SERVICE = Path.of("/run/mure");
+    /** The socket directory of the system service, accessible to the members of a group. */
+    private static final Path SERVICE_DIRECTORY = Path.of("/run/mure");
 
     private Endpoints() {}
 
     /**
-     * The addresses in the order in which they are tried; at least one.
+     * Returns at least one address, in the order in which to try them.
      *
-     * @param hosts values of {@code --host}, each one address or several with commas between
-     * @param context value of {@code --context}; null when it was not given
+     * @param hosts values of {@code --host}, each a comma-separated list of addresses
+     * @param context value of {@code --context}; null if absent
      */
     public static List<Endpoint> of(List<String> hosts, @Nullable String context, CliEnvironment environment) {
-        return chosen(hosts, context, environment, () -> certificateFile(environment));
+        return select(hosts, context, environment, () -> certificateFile(environment));
     }
 
-    /** The same with those credentials in place of {@code MURE_CERT}. */
-    public static List<Endpoint> showing(ClientCredentials credentials, String origin, List<String> hosts,
+    /** Like {@link #of(List, String, CliEnvironment)}, with the given credentials in place of {@code MURE_CERT}. */
+    public static List<Endpoint> withCredentials(ClientCredentials credentials, String origin, List<String> hosts,
             @Nullable String context, CliEnvironment environment) {
-        return chosen(hosts, context, environment, () -> new ClientTls(credentials, origin));
+        return select(hosts, context, environment, () -> new ClientTls(credentials, origin));
     }
 
-    private static List<Endpoint> chosen(List<String> hosts, @Nullable String context, CliEnvironment environment,
+    private static List<Endpoint> select(List<String> hosts, @Nullable String context, CliEnvironment environment,
             Supplier<ClientTls> fromFile) {
         if (!hosts.isEmpty() && context != null) {
-            throw new CliUsageException("--host and --context both say which managers: give one of them");
+            throw new CliUsageException("--host and --context are mutually exclusive");
         }
         List<Endpoint> endpoints = new ArrayList<>();
         for (String value : hosts) {
@@ -61,16 +62,16 @@ public final class Endpoints {
             addAll(endpoints, environment.variable("MURE_HOST"), "MURE_HOST", fromFile);
         }
         if (endpoints.isEmpty()) {
-            // Who names a directory means no other node than that.
-            Path service = environment.variable("MURE_DATA_DIR") == null ? SERVICE : dataDirectory(environment);
+            // An explicit data directory selects that node only, with no fallback to the system service.
+            Path service = environment.variable("MURE_DATA_DIR") == null ? SERVICE_DIRECTORY : dataDirectory(environment);
             endpoints.add(new Endpoint.UnixSocket(localSocket(dataDirectory(environment), service)));
         }
         return endpoints;
     }
 
     /**
-     * The manager's in the user's own data directory, else that of the machine's service; on a node that has only an agent that one's, which
-     * says where to go.
+     * Returns the manager socket in the user's data directory, or else that of the system service. On a node without a
+     * manager, returns the agent's socket, whose error response names the managers.
      */
     static Path localSocket(Path dataDirectory, Path serviceDirectory) {
         Path manager = dataDirectory.resolve(ManagerSocket.NAME);
@@ -81,9 +82,9 @@ public final class Endpoints {
     }
 
     /**
-     * Name of the context that a command uses.
+     * Returns the name of the context that a command uses.
      *
-     * @param context value of {@code --context}; null when it was not given
+     * @param context value of {@code --context}; null if absent
      */
     public static String context(@Nullable String context, CliEnvironment environment) {
         if (context != null) {
@@ -96,7 +97,7 @@ public final class Endpoints {
         return variable != null ? variable : ContextStore.of(environment).current();
     }
 
-    /** Those of a context. */
+    /** Returns the addresses of a context. */
     public static List<Endpoint> of(ClusterContext context) {
         String origin = "context \"" + context.name() + "\"";
         List<Endpoint> endpoints = new ArrayList<>();
@@ -105,7 +106,7 @@ public final class Endpoints {
                 ClientCredentials credentials = context.credentials();
                 if (credentials == null) {
                     throw new CommandException(ExitCode.FAILURE,
-                            origin + " has no client certificate, which " + host + " needs: make it anew with --cert");
+                            origin + " has no client certificate, which " + host + " needs: recreate it with --cert");
                 }
                 return new ClientTls(credentials, origin);
             });
@@ -117,14 +118,14 @@ public final class Endpoints {
         String file = environment.variable("MURE_CERT");
         if (file == null) {
             throw new CliUsageException("tcp:// needs a client certificate: set MURE_CERT to the file that 'mure swarm"
-                    + " client-certificate' made on a manager, or make a context with it ('mure context create')");
+                    + " client-certificate' wrote on a manager, or create a context with it ('mure context create')");
         }
         try {
             return new ClientTls(ClientCredentials.read(Path.of(file)), file);
         } catch (IOException e) {
-            throw new CliUsageException("can't read MURE_CERT " + file + ": " + PrivateFile.reason(e));
+            throw new CliUsageException("cannot read MURE_CERT " + file + ": " + PrivateFile.reason(e));
         } catch (IllegalArgumentException e) {
-            throw new CliUsageException("MURE_CERT " + file + " can't be used: " + e.getMessage());
+            throw new CliUsageException("MURE_CERT " + file + " cannot be used: " + e.getMessage());
         }
     }
 
@@ -137,19 +138,19 @@ public final class Endpoints {
         while (from <= value.length()) {
             int comma = value.indexOf(',', from);
             int to = comma < 0 ? value.length() : comma;
-            String one = value.substring(from, to).trim();
-            if (!one.isEmpty()) {
-                endpoints.add(Endpoint.parse(one, source, tls));
+            String address = value.substring(from, to).trim();
+            if (!address.isEmpty()) {
+                endpoints.add(Endpoint.parse(address, source, tls));
             }
             from = to + 1;
         }
     }
 
-    /** The data directory of a manager that the same user starts without saying where: the manager uses the same rule. */
+    /** Returns the default data directory of the current user. The manager applies the same rule. */
     private static Path dataDirectory(CliEnvironment environment) {
-        String chosen = environment.variable("MURE_DATA_DIR");
-        if (chosen != null) {
-            return Path.of(chosen);
+        String configured = environment.variable("MURE_DATA_DIR");
+        if (configured != null) {
+            return Path.of(configured);
         }
         if ("root".equals(System.getProperty("user.name"))) {
             return Path.of("/var/lib/mure");

@@ -1,31 +1,20 @@
 package dev.mure.cli.connect;
 
+import dev.mure.client.transport.HttpConnection;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** Docker's API at the socket of an engine. Paths have no version, so the engine speaks its newest and leaves no field out. */
+/** Calls Docker's API at an engine's socket. Paths are unversioned, so the engine uses its newest API with all fields. */
 public final class EngineClient {
 
-    /** An engine gives its swarm 20 s for an answer. */
+    /** An engine waits up to 20 s for its swarm. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-
-    /** What it said. */
-    public record Answer(int status, String body) {}
 
     private EngineClient() {}
 
-    /**
-     * One exchange.
-     *
-     * @param json empty for none
-     * @throws ConnectFailure when nobody is there
-     */
-    public static Answer ask(Endpoint.UnixSocket engine, String method, String path, String json) throws IOException {
-        try (HttpConnection connection = HttpConnection.open(engine, TIMEOUT)) {
-            int status = connection.send(method, path, "application/json", "Connection: close",
-                    json.getBytes(StandardCharsets.UTF_8));
-            return new Answer(status, new String(connection.readBody(), StandardCharsets.UTF_8));
-        }
+    /** @param json the request body; empty for none */
+    public static HttpConnection.Response send(Endpoint.UnixSocket engine, String method, String path, String json)
+            throws IOException {
+        return HttpConnection.exchange(engine, HttpConnection.Request.of(method, path).withJson(json), TIMEOUT);
     }
 }

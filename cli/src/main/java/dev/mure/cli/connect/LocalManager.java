@@ -7,14 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** A manager that runs on this machine, as the list of processes has it. Looked for only when nobody answers. */
+/** Finds managers in the process list of this host. Used only when no manager is reachable. */
 final class LocalManager {
     private static final Path PROCESSES = Path.of("/proc");
     private static final String MAIN_CLASS = "\0dev.mure.manager.ManagerMain\0";
 
     private LocalManager() {}
 
-    /** The other user who runs one; empty if nobody does, or the user of this command. */
+    /** Returns another user who runs a manager. Empty if there is none, or if the current user runs one. */
     static Optional<String> otherUser() {
         try {
             return otherUser(PROCESSES, Files.getOwner(PROCESSES.resolve("self")).getName());
@@ -23,11 +23,7 @@ final class LocalManager {
         }
     }
 
-    /**
-     * The same.
-     *
-     * @param processes a directory per process, which has its command line
-     */
+    /** @param processes a directory in the layout of {@code /proc} */
     static Optional<String> otherUser(Path processes, String self) throws IOException {
         Optional<String> other = Optional.empty();
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(processes, "[0-9]*")) {
@@ -42,7 +38,7 @@ final class LocalManager {
                         other = Optional.of(user);
                     }
                 } catch (IOException e) {
-                    // It has just ended, or is hidden from this user.
+                    // The process has just exited, or is hidden from this user.
                 }
             }
         }

@@ -11,7 +11,7 @@ import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/** TLS over a connected channel, whose closing ends it. Used by one thread. */
+/** A TLS session over a connected channel. Closing the channel ends the session. */
 final class TlsChannel implements ByteChannel {
     private final SocketChannel channel;
     private final Endpoint.Tls endpoint;
@@ -26,12 +26,12 @@ final class TlsChannel implements ByteChannel {
     }
 
     /**
-     * Shakes hands.
+     * Performs the handshake.
      *
-     * @throws CommandException when one of the two does not trust the other: asking again is in vain
+     * @throws CommandException if either side does not trust the other, which a retry cannot fix
      */
-    static TlsChannel over(SocketChannel channel, Endpoint.Tls endpoint) throws IOException {
-        SSLSocket socket = (SSLSocket) endpoint.tls().sockets()
+    static TlsChannel handshake(SocketChannel channel, Endpoint.Tls endpoint) throws IOException {
+        SSLSocket socket = (SSLSocket) endpoint.tls().socketFactory()
                 .createSocket(channel.socket(), endpoint.host(), endpoint.port(), false);
         socket.setEnabledProtocols(new String[]{ClientTls.PROTOCOL});
         try {
@@ -41,32 +41,32 @@ final class TlsChannel implements ByteChannel {
             if (!channel.isOpen()) {
                 throw e;
             }
-            throw distrust(endpoint, e);
+            throw trustFailure(endpoint, e);
         }
     }
 
     @Override
-    public int read(ByteBuffer into) throws IOException {
+    public int read(ByteBuffer destination) throws IOException {
         try {
-            int count = in.read(into.array(), into.arrayOffset() + into.position(), into.remaining());
+            int count = in.read(destination.array(), destination.arrayOffset() + destination.position(), destination.remaining());
             if (count > 0) {
-                into.position(into.position() + count);
+                destination.position(destination.position() + count);
             }
             return count;
         } catch (SSLException e) {
-            // A manager looks at the client's certificate when the client has finished its part of the handshake.
+            // In TLS 1.3 the manager checks the client's certificate only after the client has completed the handshake.
             if (String.valueOf(e.getMessage()).contains("fatal alert")) {
-                throw distrust(endpoint, e);
+                throw trustFailure(endpoint, e);
             }
             throw e;
         }
     }
 
     @Override
-    public int write(ByteBuffer from) throws IOException {
-        int count = from.remaining();
-        out.write(from.array(), from.arrayOffset() + from.position(), count);
-        from.position(from.limit());
+    public int write(ByteBuffer source) throws IOException {
+        int count = source.remaining();
+        out.write(source.array(), source.arrayOffset() + source.position(), count);
+        source.position(source.limit());
         return count;
     }
 
@@ -75,24 +75,23 @@ final class TlsChannel implements ByteChannel {
         return channel.isOpen();
     }
 
-    /** Without a goodbye: an exchange knows by itself whether it is whole. */
+    /** Sends no close_notify: HTTP framing already detects a truncated message. */
     @Override
     public void close() throws IOException {
         channel.close();
     }
 
-    private static CommandException distrust(Endpoint.Tls endpoint, SSLException e) {
+    private static CommandException trustFailure(Endpoint.Tls endpoint, SSLException e) {
         String message = String.valueOf(e.getMessage());
         if (message.contains("fatal alert")) {
             return new CommandException(ExitCode.FAILURE, endpoint + " does not accept the client certificate of "
                     + endpoint.tls().origin() + " (" + message
-                    + "): it is of another cluster, has expired, or the clocks differ");
+                    + "): it is from another cluster, has expired, or the clocks differ");
         }
         if (message.contains("PKIX") || message.contains("certificate")) {
-            return new CommandException(ExitCode.FAILURE, endpoint + " is no manager of the cluster that the CA of "
-                    + endpoint.tls().origin()
-                    + " stands for, or the cluster's root was replaced since: then have another"
-                    + " certificate made with 'mure swarm client-certificate' on a manager (" + message + ")");
+            return new CommandException(ExitCode.FAILURE, endpoint + " is not a manager of the cluster whose CA is in "
+                    + endpoint.tls().origin() + ", or the cluster's root has been rotated: in that case, create a new"
+                    + " certificate with 'mure swarm client-certificate' on a manager (" + message + ")");
         }
         return new CommandException(ExitCode.FAILURE, endpoint + " does not speak TLS as a manager's --http-port does ("
                 + message + ")");

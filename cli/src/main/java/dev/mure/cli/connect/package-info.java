@@ -1,6 +1,6 @@
 /**
- * The way to a manager: HTTP/1.1 by hand over a Unix or TCP socket, speaking the Connect protocol. A library would cost more
- * start-up time than the whole command takes.
+ * The CLI's side of the Control API: it selects the managers, sets up TLS, and turns failures into messages and exit
+ * codes. The codec and the retry policy are in {@link dev.mure.client.transport}.
  */
 @NullMarked
 package dev.mure.cli.connect;

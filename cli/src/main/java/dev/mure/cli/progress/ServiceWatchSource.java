@@ -1,15 +1,18 @@
 package dev.mure.cli.progress;
 
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ConnectFailure;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.MessageStream;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.TimeSource;
+import dev.mure.client.transport.Code;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RetryBudget;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.WatchServiceRequest;
+import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -28,12 +31,9 @@ public final class ServiceWatchSource implements ProgressSource {
     private static final Duration NO_LEADER_TIMEOUT = Duration.ofSeconds(60);
     /** Maximum time to retry while no manager accepts connections; allows for a manager restart. */
     private static final Duration UNREACHABLE_TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration RETRY_DELAY = Duration.ofMillis(100);
-    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(1);
 
     private final ControlClient client;
     private final String service;
-    private final TimeSource time;
     private final BlockingQueue<Event> events = new ArrayBlockingQueue<>(16);
     private final Thread reader;
     private volatile @Nullable MessageStream<ServiceProgress> currentStream;
@@ -46,11 +46,10 @@ public final class ServiceWatchSource implements ProgressSource {
      * @param service the service id
      * @param minIndex the state index of the write whose effect is watched
      */
-    public ServiceWatchSource(ControlClient client, String service, long minIndex, TimeSource time) {
+    public ServiceWatchSource(ControlClient client, String service, long minIndex) {
         this.client = client;
         this.service = service;
         this.minIndex = minIndex;
-        this.time = time;
         this.reader = new Thread(this::read, "mure-watch");
         reader.setDaemon(true);
         reader.start();
@@ -78,75 +77,46 @@ public final class ServiceWatchSource implements ProgressSource {
     }
 
     private void read() {
-        int attempts = 0;
-        int unreachable = 0;
-        long disconnectedSince = time.nanoTime();
-        while (!closed) {
-            try {
-                Event terminalEvent = readStream(attempts);
-                if (terminalEvent != null) {
-                    events.put(terminalEvent);
-                    return;
-                }
-            } catch (BrokenStreamException e) {
-                if (e.hadMessages) {
-                    attempts = 0;
-                    disconnectedSince = time.nanoTime();
-                }
-                attempts++;
-                unreachable = e.unreachable ? unreachable + 1 : 0;
-                Duration timeout = unreachable < client.managerCount() ? NO_LEADER_TIMEOUT : UNREACHABLE_TIMEOUT;
+        Retries<Endpoint> retries = client
+                .newRetries(RetryBudget.waitForReady(NO_LEADER_TIMEOUT).withUnreachableTimeout(UNREACHABLE_TIMEOUT));
+        try {
+            while (!closed) {
                 try {
-                    if (time.nanoTime() - disconnectedSince > timeout.toNanos()) {
+                    events.put(readStream(retries));
+                    return;
+                } catch (IOException e) {
+                    if (!retries.shouldRetry(FailureKind.of(e))) {
                         events.put(new Failed(client.lostContact(String.valueOf(e.getMessage()))));
                         return;
                     }
-                    time.sleep(
-                            Duration.ofMillis(Math.min(RETRY_DELAY.toMillis() * attempts, MAX_RETRY_DELAY.toMillis())));
-                } catch (InterruptedException interrupted) {
-                    return;
                 }
-            } catch (InterruptedException e) {
-                return;
             }
+        } catch (InterruptedException e) {
+            // The source was closed.
         }
     }
 
-    /** Reads one stream. Returns the terminal event, or null if the caller should open another stream. */
-    private @Nullable Event readStream(int attempts) throws BrokenStreamException, InterruptedException {
-        boolean hadMessages = false;
+    /** Reads one stream and returns the terminal event. Throws if the caller should open another stream. */
+    private Event readStream(Retries<Endpoint> retries) throws IOException, InterruptedException {
         WatchServiceRequest request =
                 WatchServiceRequest.newBuilder().setService(service).setMinIndex(minIndex).build();
-        try (MessageStream<ServiceProgress> stream = client.streams().watchService(request, attempts)) {
+        try (MessageStream<ServiceProgress> stream =
+                client.streams().open(request, ServiceProgress.getDefaultInstance(), retries)) {
             currentStream = stream;
             while (true) {
                 ServiceProgress progress = stream.next(IDLE_TIMEOUT);
                 if (progress == null) {
-                    // A clean end: either the service was removed or this manager is shutting down. The retry reveals
-                    // which.
-                    throw new BrokenStreamException("the stream ended", hadMessages, false);
+                    // Either the service was removed or this manager is shutting down. The retry reveals which.
+                    throw new EOFException("the stream ended");
                 }
-                hadMessages = true;
+                retries.onMessage();
                 minIndex = Math.max(minIndex, progress.getIndex());
                 events.put(new Changed(progress));
             }
-        } catch (IOException e) {
-            throw new BrokenStreamException(String.valueOf(e.getMessage()), hadMessages, e instanceof ConnectFailure);
-        } catch (ControlException e) {
+        } catch (ControlApiException e) {
             return e.code() == Code.NOT_FOUND ? new Removed() : new Failed(e);
         } finally {
             currentStream = null;
-        }
-    }
-
-    private static final class BrokenStreamException extends Exception {
-        private final boolean hadMessages;
-        private final boolean unreachable;
-
-        BrokenStreamException(String message, boolean hadMessages, boolean unreachable) {
-            super(message, null, false, false);
-            this.hadMessages = hadMessages;
-            this.unreachable = unreachable;
         }
     }
 }

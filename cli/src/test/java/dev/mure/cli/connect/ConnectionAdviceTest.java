@@ -15,17 +15,17 @@ class ConnectionAdviceTest {
     private Path root;
 
     private String advice(Path directory) {
-        return ConnectionAdvice.whereNobodyAnswers(new Endpoint.UnixSocket(directory.resolve("mure.sock")),
+        return ConnectionAdvice.forUnreachable(new Endpoint.UnixSocket(directory.resolve("mure.sock")),
                 new UnresponsiveManager(root));
     }
 
     @Test
-    void anotherClusterIsAdvisedOnlyWhereThereIsNone() throws IOException {
+    void suggestsANewClusterOnlyIfTheHostHasNone() throws IOException {
         Path directory = Files.createDirectory(root.resolve("node"));
         assertThat(advice(directory)).startsWith("start one with 'mure manager --init'");
         Files.createDirectory(directory.resolve("certificates"));
         assertThat(advice(directory)).isEqualTo(
-                "this machine belongs to a cluster already: name one of its managers with --host");
+                "this host already belongs to a cluster: pass one of its managers to --host");
         Files.createFile(directory.resolve("raft-identity"));
         assertThat(advice(directory)).isEqualTo("its manager is not running: mure manager --data-dir " + directory);
     }

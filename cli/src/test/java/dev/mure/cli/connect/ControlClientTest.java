@@ -8,6 +8,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.ListServicesRequest;
@@ -16,6 +17,8 @@ import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
 import dev.mure.v1.WatchServiceRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,14 +47,14 @@ class ControlClientTest {
     private final List<StubHttpManager> managers = new ArrayList<>();
 
     private StubHttpManager unix(String name) throws IOException {
-        return kept(StubHttpManager.onUnixSocket(directory.resolve(name)));
+        return register(StubHttpManager.onUnixSocket(directory.resolve(name)));
     }
 
     private StubHttpManager tcp() throws IOException {
-        return kept(StubHttpManager.onTcp());
+        return register(StubHttpManager.onTcp());
     }
 
-    private StubHttpManager kept(StubHttpManager manager) {
+    private StubHttpManager register(StubHttpManager manager) {
         managers.add(manager);
         return manager;
     }
@@ -75,6 +78,43 @@ class ControlClientTest {
 
     private static StubHttpManager.Answer raw(String text) {
         return (out, _) -> out.write(text.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    private MessageStream<ServiceProgress> watch(StubHttpManager manager, WatchServiceRequest request)
+            throws IOException {
+        ControlClient client = client(manager.address());
+        return client.streams().open(request, ServiceProgress.getDefaultInstance(),
+                client.newRetries(ControlClient.DEFAULT_BUDGET));
+    }
+
+    @Test
+    void followsAStreamByTheTypeOfItsRequestAndResumesAtTheNextManager() throws IOException {
+        WatchEventsResponse first = WatchEventsResponse.newBuilder().setIndex(5).build();
+        WatchEventsResponse second = WatchEventsResponse.newBuilder().setIndex(6).build();
+        StubHttpManager dying = unix("a").answer("WatchEvents", StubHttpManager.stream(List.of(first), ""));
+        StubHttpManager alive = unix("b").answer("WatchEvents", StubHttpManager.stream(List.of(second), "{}"));
+        List<WatchEventsResponse> received = new ArrayList<>();
+
+        client(dying.address(), alive.address()).streams().follow(
+                () -> WatchEventsRequest.newBuilder().setAfterIndex(received.size()).build(),
+                WatchEventsResponse.getDefaultInstance(), received::add);
+
+        assertThat(received).containsExactly(first, second);
+        assertThat(alive.requests().getFirst().body().substring(5))
+                .isEqualTo(WatchEventsRequest.newBuilder().setAfterIndex(1).build().toByteString());
+    }
+
+    @Test
+    void doesNotRetryAWriteWhoseRequestIdWasEvicted() throws IOException {
+        StubHttpManager evicted = unix("a").answer("CreateService", raw("HTTP/1.1 500 X\r\n\r\n"
+                + "{\"code\":\"unknown\",\"details\":[{\"type\":\"mure.v1.AnswerForgotten\"}]}"));
+        StubHttpManager other = unix("b").answer("CreateService", CREATED);
+        ControlClient client = client(evicted.address(), other.address());
+
+        assertThatExceptionOfType(CommandException.class)
+                .isThrownBy(() -> client.call(CREATE, CreateServiceResponse.getDefaultInstance()))
+                .satisfies(e -> assertThat(e.exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN));
+        assertThat(other.requests()).isEmpty();
     }
 
     @Test
@@ -113,7 +153,7 @@ class ControlClientTest {
     void throwsTheErrorOfTheManager() throws IOException {
         StubHttpManager manager = unix("m").refuse("ListServices", 404, "not_found", "no service \\\"x\\\" \\u00fc");
 
-        assertThatExceptionOfType(ControlException.class)
+        assertThatExceptionOfType(ControlApiException.class)
                 .isThrownBy(() -> client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .satisfies(e -> {
                     assertThat(e.code()).isEqualTo(Code.NOT_FOUND);
@@ -124,19 +164,19 @@ class ControlClientTest {
     }
 
     @Test
-    void saysWhenSomebodyElseAnswers() throws IOException {
+    void reportsAServerThatIsNotAManager() throws IOException {
         StubHttpManager manager = unix("m").answer("ListServices", (out, _) -> out.write(
                 "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 2\r\n\r\nhi"
                         .getBytes(StandardCharsets.US_ASCII)));
 
-        assertThatExceptionOfType(ControlException.class)
+        assertThatExceptionOfType(ControlApiException.class)
                 .isThrownBy(() -> client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .withMessage(manager.address()
-                        + " answered ListServices with HTTP status 200 and no answer of a Mure manager");
+                        + " responded to ListServices with HTTP status 200, but not as a Mure manager does");
     }
 
     @Test
-    void asksTheNextWhenOneIsDead() throws IOException {
+    void failsOverPastDeadManagers() throws IOException {
         StubHttpManager dead = tcp();
         dead.close();
         StubHttpManager alive = unix("b").answer("ListServices", LISTED);
@@ -148,7 +188,7 @@ class ControlClientTest {
     }
 
     @Test
-    void doesNotEndAsIfNothingWasChangedAfterAChange() throws IOException {
+    void reportsAnUnknownOutcomeWhenContactIsLostAfterAWrite() throws IOException {
         StubHttpManager manager = unix("mure.sock").answer("RemoveService", RemoveServiceResponse.getDefaultInstance());
         ControlClient client = client(manager.address());
         client.call(RemoveServiceRequest.getDefaultInstance(), RemoveServiceResponse.getDefaultInstance());
@@ -162,13 +202,13 @@ class ControlClientTest {
     }
 
     @Test
-    void saysInOneLineThatNoManagerIsThere() throws IOException {
+    void failsFastWithOneLineWhenNoManagerIsReachable() throws IOException {
         Path socket = directory.resolve("mure.sock");
 
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client("unix://" + socket).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .satisfies(e -> {
-                    // Then what to do, which depends on whether somebody else runs a manager on this machine.
+                    // The advice that follows depends on whether another user runs a manager on this host.
                     assertThat(e).hasMessageStartingWith("cannot reach a manager at unix://" + socket
                             + ": no such socket; ").hasMessageNotContaining("\n");
                     assertThat(e.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
@@ -176,12 +216,12 @@ class ControlClientTest {
         unix("mure.sock").close();
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client("unix://" + socket).call(LIST, ListServicesResponse.getDefaultInstance()))
-                .withMessageContaining(": nobody listens on the socket;");
+                .withMessageContaining(": connection refused;");
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client("unix://" + socket, "http://127.0.0.1:1").call(LIST,
                         ListServicesResponse.getDefaultInstance()))
                 .withMessageStartingWith(
-                        "cannot reach a manager at unix://" + socket + ", http://127.0.0.1:1: none answers;");
+                        "cannot reach a manager at unix://" + socket + ", http://127.0.0.1:1: none responds;");
         assertThat(time.elapsed()).isZero();
     }
 
@@ -202,14 +242,14 @@ class ControlClientTest {
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(manager.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
                 .satisfies(e -> {
-                    assertThat(e).hasMessage("no manager could answer within 10 seconds: the cluster has no leader");
+                    assertThat(e).hasMessage("no manager was available within 10 seconds: the cluster has no leader");
                     assertThat(e.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
                 });
         assertThat(time.elapsed()).isBetween(Duration.ofSeconds(9), Duration.ofSeconds(10));
     }
 
     @Test
-    void repeatsAWriteWithTheSameRequestId() throws IOException {
+    void retriesAWriteWithTheSameRequestId() throws IOException {
         StubHttpManager broken = unix("a").answer("CreateService", StubHttpManager.breakOff());
         StubHttpManager alive = unix("b").answer("CreateService", CREATED);
 
@@ -220,21 +260,21 @@ class ControlClientTest {
     }
 
     @Test
-    void saysThatTheOutcomeOfAWriteIsUnknown() throws IOException {
+    void reportsThatTheOutcomeOfAWriteIsUnknown() throws IOException {
         StubHttpManager broken = unix("a").answer("CreateService", StubHttpManager.breakOff());
 
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(broken.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
                 .satisfies(e -> {
                     assertThat(e.exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
-                    assertThat(e).hasMessageContaining("the change may have been made or not");
+                    assertThat(e).hasMessageContaining("the change may or may not have been made");
                 });
         assertThat(broken.bodies("CreateService")).hasSizeGreaterThan(3)
                 .allMatch(body -> Arrays.equals(body, CREATE.toByteArray()));
     }
 
     @Test
-    void doesNotTrustAnAnswerThatIsNotHttp() throws IOException {
+    void retriesAfterAMalformedResponse() throws IOException {
         String head = "HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\n";
         StubHttpManager manager = unix("m").answer("ListServices", raw("SSH-2.0-OpenSSH\r\n"))
                 .answer("ListServices", raw(head + "Transfer-Encoding: chunked\r\n\r\nxyz\r\n"))
@@ -252,7 +292,7 @@ class ControlClientTest {
         StubHttpManager manager = tcp().answer("WatchService", StubHttpManager.stream(List.of(first, second), "{}"));
         WatchServiceRequest request = WatchServiceRequest.newBuilder().setService("redis").build();
 
-        try (MessageStream<ServiceProgress> stream = client(manager.address()).streams().watchService(request, 0)) {
+        try (MessageStream<ServiceProgress> stream = watch(manager, request)) {
             assertThat(stream.next(Duration.ofSeconds(10))).isEqualTo(first);
             assertThat(stream.next(Duration.ofSeconds(10))).isEqualTo(second);
             assertThat(stream.next(Duration.ofSeconds(10))).isNull();
@@ -264,7 +304,7 @@ class ControlClientTest {
     }
 
     @Test
-    void tellsABrokenStreamFromOneThatEndsWithAnError() throws IOException {
+    void distinguishesABrokenStreamFromAPermanentError() throws IOException {
         StubHttpManager manager = unix("m").answer("WatchService", StubHttpManager.stream(List.of(), ""))
                 .answer("WatchService",
                         StubHttpManager.stream(List.of(),
@@ -272,32 +312,30 @@ class ControlClientTest {
                 .answer("WatchService", StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"unavailable\"}}"))
                 .refuse("WatchService", 404, "not_found", "gone too");
 
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> nextOf(manager));
-        assertThatExceptionOfType(ControlException.class).isThrownBy(() -> nextOf(manager)).withMessage("gone");
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> nextOf(manager));
-        assertThatExceptionOfType(ControlException.class).isThrownBy(() -> nextOf(manager)).withMessage("gone too");
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> readOneMessage(manager));
+        assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager)).withMessage("gone");
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> readOneMessage(manager));
+        assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager)).withMessage("gone too");
     }
 
     @Test
-    void doesNotWaitForEverForAMessage() throws IOException {
+    void timesOutOnAnIdleStream() throws IOException {
         StubHttpManager manager = unix("m").answer("WatchService", StubHttpManager.openStream(List.of()));
 
-        try (MessageStream<ServiceProgress> stream =
-                client(manager.address()).streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {
+        try (MessageStream<ServiceProgress> stream = watch(manager, WatchServiceRequest.getDefaultInstance())) {
             assertThatExceptionOfType(IOException.class).isThrownBy(() -> stream.next(Duration.ofMillis(20)))
-                    .withMessage("no answer in time");
+                    .withMessage("timed out");
         }
     }
 
-    private void nextOf(StubHttpManager manager) throws IOException {
-        try (MessageStream<ServiceProgress> stream =
-                client(manager.address()).streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {
+    private void readOneMessage(StubHttpManager manager) throws IOException {
+        try (MessageStream<ServiceProgress> stream = watch(manager, WatchServiceRequest.getDefaultInstance())) {
             stream.next(Duration.ofSeconds(10));
         }
     }
 
     @Test
-    void aLostQuorumIsToldAtOnceInTheManagersWords() throws IOException {
+    void failsFastWithTheManagersMessageWhenTheQuorumIsLost() throws IOException {
         StubHttpManager one =
                 tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         StubHttpManager two =
@@ -309,17 +347,17 @@ class ControlClientTest {
                         ListServicesResponse.getDefaultInstance()))
                 .withMessage("2 of 3 managers are unreachable")
                 .satisfies(failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.UNREACHABLE));
-        assertThat(time.nanoTime()).as("no pause").isEqualTo(before);
+        assertThat(time.nanoTime()).as("no backoff").isEqualTo(before);
     }
 
     @Test
-    void aManagerThatIsCutOffDoesNotKeepTheOthersFromAnswering() throws IOException {
-        StubHttpManager cutOff =
+    void keepsRetryingWhenOnlyOneManagerHasLostTheQuorum() throws IOException {
+        StubHttpManager partitioned =
                 tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         StubHttpManager electing =
                 tcp().refuse("ListServices", 503, "unavailable", "no leader").answer("ListServices", LISTED);
 
-        assertThat(client(cutOff.address(), electing.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
+        assertThat(client(partitioned.address(), electing.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .isEqualTo(LISTED);
     }
 }

@@ -54,7 +54,7 @@ class EndpointsTest {
         return Endpoints.of(hosts, context, environment(variables)).stream().map(Endpoint::toString).toList();
     }
 
-    /** Nothing of the user who runs the test gets in. */
+    /** Isolated from the environment of the user who runs the test. */
     private static CliEnvironment environment(Map<String, String> variables) {
         PrintStream nowhere = new PrintStream(PrintStream.nullOutputStream());
         Map<String, String> all = new HashMap<>(Map.of("MURE_CONFIG", "/nonexistent"));
@@ -68,7 +68,7 @@ class EndpointsTest {
     }
 
     @Test
-    void takesFlagsBeforeTheVariable() throws IOException {
+    void flagsOverrideTheEnvironmentVariable() throws IOException {
         Path certificate = Files.writeString(directory.resolve("alice.pem"), PEM);
         assertThat(endpoints(List.of("http://localhost:1,unix:///x", "tcp://b:2"),
                 Map.of("MURE_HOST", "http://127.0.0.1:3", "MURE_CERT", certificate.toString())))
@@ -78,7 +78,7 @@ class EndpointsTest {
     }
 
     @Test
-    void takesContextsInDockersOrder() {
+    void selectsContextsInDockersOrder() {
         ContextStore contexts = ContextStore.of(environment(Map.of("MURE_CONFIG", directory.toString())));
         for (String name : List.of("a", "b")) {
             contexts.create(
@@ -96,38 +96,38 @@ class EndpointsTest {
         assertThat(endpoints(List.of(), "default", host)).containsExactly("unix:///x");
         assertThat(endpoints(List.of("unix:///y"), host)).containsExactly("unix:///y");
         assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> endpoints(List.of("unix:///y"), "a", host))
-                .withMessage("--host and --context both say which managers: give one of them");
+                .withMessage("--host and --context are mutually exclusive");
         assertThatExceptionOfType(CommandException.class).isThrownBy(() -> endpoints(List.of(), "c", host))
                 .withMessage("context \"c\" not found: see 'mure context ls'");
     }
 
     @Test
-    void saysWhatTlsNeeds() throws IOException {
+    void reportsMissingTlsCredentials() throws IOException {
         assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of()))
                 .withMessageStartingWith("tcp:// needs a client certificate: set MURE_CERT");
         assertThatExceptionOfType(CliUsageException.class)
                 .isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of("MURE_CERT", "/no/such")))
-                .withMessage("can't read MURE_CERT /no/such: no such file");
+                .withMessage("cannot read MURE_CERT /no/such: no such file");
         Path empty = Files.writeString(directory.resolve("empty"), "");
         assertThatExceptionOfType(CliUsageException.class)
                 .isThrownBy(() -> endpoints(List.of("tcp://b:2"), Map.of("MURE_CERT", empty.toString())))
-                .withMessage("MURE_CERT " + empty + " can't be used: there is no CA certificate in it");
+                .withMessage("MURE_CERT " + empty + " cannot be used: there is no CA certificate in it");
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> Endpoints.of(new ClusterContext("a", "", List.of("tcp://a:1"), null)))
                 .withMessageStartingWith("context \"a\" has no client certificate, which tcp://a:1 needs");
     }
 
     @Test
-    void speaksInClearToThisMachineOnly() {
-        for (String elsewhere : List.of("http://a:1", "http://127.evil:1", "http://10.0.0.1:1")) {
-            assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(elsewhere, "--host"))
-                    .withMessage("\"" + elsewhere + "\" in --host is clear HTTP, which is for this machine only: use"
+    void allowsPlaintextOnlyOnLoopback() {
+        for (String remote : List.of("http://a:1", "http://127.evil:1", "http://10.0.0.1:1")) {
+            assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(remote, "--host"))
+                    .withMessage("\"" + remote + "\" in --host is plaintext HTTP, which is only for loopback: use"
                             + " tcp://HOST:PORT with a client certificate");
         }
     }
 
     @Test
-    void findsTheMachinesServiceBeforeAnAgentThatManagesNothing(@TempDir Path temp) throws IOException {
+    void prefersTheSystemServiceToAnAgentSocket(@TempDir Path temp) throws IOException {
         Path data = Files.createDirectory(temp.resolve("data"));
         Path service = Files.createDirectory(temp.resolve("service"));
         assertThat(Endpoints.localSocket(data, service)).isEqualTo(data.resolve("mure.sock"));
@@ -154,14 +154,14 @@ class EndpointsTest {
     @ValueSource(strings = {"foo", "unix://", "http://", "http://host", "http://host:", "http://host:x", "http://:1",
         "http://host:0",
         "http://host:65536", "https://host:1", "http://a:b:1", "http://host:1/path"})
-    void refusesWhatIsNoAddress(String text) {
+    void rejectsAnInvalidAddress(String text) {
         assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> parse(text, "MURE_HOST"))
                 .withMessage("invalid address \"" + text + "\" in MURE_HOST: expected unix://PATH or tcp://HOST:PORT");
     }
 
     @ParameterizedTest
     @CsvSource({"tcp://host:1,host:1", "http://[::1]:2,[::1]:2", "unix:///x,localhost", "tcp://host:80/,host:80"})
-    void namesItsHost(String text, String header) {
+    void derivesTheHostHeader(String text, String header) {
         assertThat(parse(text, "--host").hostHeader()).isEqualTo(header);
     }
 }

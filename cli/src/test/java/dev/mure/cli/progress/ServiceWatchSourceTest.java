@@ -30,7 +30,7 @@ class ServiceWatchSourceTest {
                 List.of(managers).stream().map(manager -> Endpoint.parse(manager.address(), "--host", () -> {
                     throw new AssertionError("no TLS here");
                 })).toList();
-        return new ServiceWatchSource(new ControlClient(endpoints, time), "redis-id", 10, time);
+        return new ServiceWatchSource(new ControlClient(endpoints, time), "redis-id", 10);
     }
 
     @Test

@@ -81,7 +81,8 @@ public final class ExecCommand implements Command {
     }
 
     private static ExitCode run(Invocation invocation, ExecRequest startRequest) {
-        try (DuplexStream<TaskOutput> stream = invocation.client().streams().exec(startRequest)) {
+        try (DuplexStream<TaskOutput> stream =
+                invocation.client().streams().duplex(startRequest, TaskOutput.getDefaultInstance())) {
             if (startRequest.getStart().getCommand().getInput()) {
                 Thread input = new Thread(() -> forwardInput(invocation.in(), stream), "mure-input");
                 input.setDaemon(true);

@@ -81,7 +81,7 @@ public final class ForwardCommand implements Command {
 
     /** Blocks until the first response, which arrives once the task has accepted the connection. */
     private static DuplexStream<TaskOutput> connect(ControlClient client, ForwardRequest startRequest) {
-        DuplexStream<TaskOutput> stream = client.streams().forward(startRequest);
+        DuplexStream<TaskOutput> stream = client.streams().duplex(startRequest, TaskOutput.getDefaultInstance());
         try {
             if (stream.next() != null) {
                 return stream;
@@ -124,7 +124,7 @@ public final class ForwardCommand implements Command {
                 send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build());
             }
             send(stream, TaskInput.newBuilder().setEnd(true).build());
-            stream.end();
+            stream.halfClose();
         } catch (IOException e) {
             stream.close();
         }

@@ -5,9 +5,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ResumedStream;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.cli.process.TimeSource;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPosition;
@@ -79,7 +77,7 @@ public final class ServiceLogs implements Command {
         LogPrinter printer = new LogPrinter(invocation.environment(),
                 new LogPrinter.Style(flags.isSet("--raw"), flags.isSet("--timestamps"), flags.isSet("--details"),
                         !flags.isSet("--no-task-ids"), flags.isSet("--no-trunc"), !flags.isSet("--no-resolve")));
-        new LogReader(invocation.client(), invocation.environment().time(), request.build())
+        new LogReader(invocation.client(), request.build())
                 .read(response -> print(response, printer, invocation));
         printer.endLine();
         return ExitCode.OK;
@@ -123,19 +121,17 @@ public final class ServiceLogs implements Command {
      */
     private static final class LogReader {
         private final ControlClient client;
-        private final TimeSource time;
         private final ReadLogsRequest request;
         private final Map<String, LogPosition> received = new LinkedHashMap<>();
 
-        LogReader(ControlClient client, TimeSource time, ReadLogsRequest request) {
+        LogReader(ControlClient client, ReadLogsRequest request) {
             this.client = client;
-            this.time = time;
             this.request = request;
         }
 
         /** Delivers every response to the consumer until the stream ends. */
         void read(Consumer<ReadLogsResponse> consumer) {
-            new ResumedStream(client, time).read(tries -> client.streams().readLogs(nextRequest(), tries), response -> {
+            client.streams().follow(this::nextRequest, ReadLogsResponse.getDefaultInstance(), response -> {
                 consumer.accept(response);
                 recordPosition(response);
             });

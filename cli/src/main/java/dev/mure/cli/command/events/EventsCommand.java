@@ -6,8 +6,6 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ResumedStream;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.EventDocument;
 import dev.mure.node.template.JsonTreeWriter;
@@ -60,9 +58,7 @@ public final class EventsCommand implements Command {
         if (flags.has("--until")) {
             request.setUntil(flags.time("--until", now));
         }
-        ControlClient client = invocation.client();
-        new ResumedStream(client, invocation.environment().time()).read(
-                attempts -> client.streams().watchEvents(request.build(), attempts),
+        invocation.client().streams().follow(request::build, WatchEventsResponse.getDefaultInstance(),
                 response -> print(response, formatter, invocation, request));
         return ExitCode.OK;
     }

@@ -6,9 +6,9 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.FileDocument;
 import dev.mure.v1.FileView;
@@ -49,7 +49,7 @@ record FileInspect(FileNoun noun) implements Command {
                 } else {
                     documents.add(FileDocument.of(file, noun.kind()));
                 }
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }

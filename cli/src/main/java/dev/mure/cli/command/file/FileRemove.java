@@ -3,7 +3,7 @@ package dev.mure.cli.command.file;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RemoveFileRequest;
 import dev.mure.v1.RemoveFileResponse;
@@ -26,7 +26,7 @@ record FileRemove(FileNoun noun) implements Command {
                 invocation.client().call(RemoveFileRequest.newBuilder().setRequest(invocation.newRequestId(0))
                         .setKind(noun.kind()).setFile(file).build(), RemoveFileResponse.getDefaultInstance());
                 invocation.out().append(file).append('\n');
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }

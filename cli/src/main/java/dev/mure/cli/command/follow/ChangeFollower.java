@@ -47,7 +47,7 @@ public final class ChangeFollower {
         CliEnvironment environment = invocation.environment();
         ProgressDisplay display = createDisplay(flags, environment);
         return DetachNotice.follow(environment, "mure service ps " + name, () -> {
-            try (ProgressSource source = new ServiceWatchSource(invocation.client(), id, index, environment.time())) {
+            try (ProgressSource source = new ServiceWatchSource(invocation.client(), id, index)) {
                 new ServiceFollower(source, new Convergence(name, goal), display, environment.time()).follow();
                 return ExitCode.OK;
             } catch (RolloutStoppedException e) {

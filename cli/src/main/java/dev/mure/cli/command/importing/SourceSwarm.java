@@ -1,11 +1,13 @@
 package dev.mure.cli.command.importing;
 
+import com.google.protobuf.ByteString;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
 import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.EngineClient;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
+import dev.mure.client.transport.HttpConnection;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.swarm.SwarmNetwork;
@@ -138,7 +140,7 @@ final class SourceSwarm {
                     .map(spec -> send("POST",
                             "/services/" + urlEncode(current.id()) + "/update?version=" + current.version(),
                             spec))
-                    .orElse(new EngineClient.Answer(OK, ""));
+                    .orElse(new HttpConnection.Response(OK, ByteString.EMPTY));
         });
     }
 
@@ -158,12 +160,12 @@ final class SourceSwarm {
         }
     }
 
-    private String withRetries(Supplier<EngineClient.Answer> call) {
+    private String withRetries(Supplier<HttpConnection.Response> call) {
         Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
         while (true) {
-            EngineClient.Answer response = call.get();
+            HttpConnection.Response response = call.get();
             if (response.status() == OK) {
-                return response.body();
+                return response.text();
             }
             String message = errorMessage(response);
             if (deadline.isExpired() || !TRANSIENT_ERROR.matcher(message).find()) {
@@ -173,19 +175,19 @@ final class SourceSwarm {
         }
     }
 
-    private static String errorMessage(EngineClient.Answer response) {
+    private static String errorMessage(HttpConnection.Response response) {
         String status = "HTTP status " + response.status();
         try {
-            return SwarmResponses.parseObject(response.body(),
+            return SwarmResponses.parseObject(response.text(),
                     error -> error.has("message") ? error.string("message") : status);
         } catch (InvalidFieldException e) {
             return status;
         }
     }
 
-    private EngineClient.Answer send(String method, String path, String json) {
+    private HttpConnection.Response send(String method, String path, String json) {
         try {
-            return EngineClient.ask(engine, method, path, json);
+            return EngineClient.send(engine, method, path, json);
         } catch (IOException e) {
             throw new CommandException(ExitCode.UNREACHABLE,
                     "cannot reach Docker's engine at " + engine + ": " + e.getMessage());

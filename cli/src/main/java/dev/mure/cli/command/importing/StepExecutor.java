@@ -4,7 +4,7 @@ import dev.mure.cli.command.importing.plan.ImportStep;
 import dev.mure.cli.command.importing.plan.PlacementRestorer;
 import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.swarm.SwarmService;
 import dev.mure.docker.swarm.SwarmTask;
@@ -64,7 +64,7 @@ record StepExecutor(SourceSwarm source, TargetCluster target, SwarmInventory swa
         }
         try {
             target.create(step, logins);
-        } catch (ControlException e) {
+        } catch (ControlApiException e) {
             throw e.exitCode().equals(ExitCode.FAILURE) ? new StepFailedException(e.getMessage()) : e;
         }
         waiter.await(() -> pendingReason(step.moves(), Set.of(Progress.UP, Progress.GOOD)));

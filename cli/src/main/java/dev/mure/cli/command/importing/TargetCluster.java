@@ -8,8 +8,8 @@ import dev.mure.cli.command.importing.plan.ImportStep;
 import dev.mure.cli.command.importing.plan.MureInventory;
 import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.docker.swarm.SwarmNetwork;
 import dev.mure.node.registry.RegistryName;
 import dev.mure.v1.AdvanceImportRequest;
@@ -185,8 +185,8 @@ final class TargetCluster {
         try {
             client.call(
                     RemoveNetworkRequest.newBuilder().setRequest(newRequestId()).setNetwork(network.getId()).build(),
-                    RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
-        } catch (ControlException e) {
+                    RemoveNetworkResponse.getDefaultInstance(), ControlClient.TASK_STOP_TIME);
+        } catch (ControlApiException e) {
             // Only warn: services that currently run nowhere must not wait for this.
             invocation.warn(List.of(e.getMessage()));
         }

@@ -6,9 +6,9 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.docker.NetworkDocument;
 import dev.mure.v1.ListNetworksRequest;
 import dev.mure.v1.ListNetworksResponse;
@@ -39,7 +39,7 @@ final class NetworkInspect implements Command {
                         ListNetworksResponse.getDefaultInstance());
                 StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
                 documents.add(NetworkDocument.effective(response.getNetworks(0), flags.isSet("--verbose")));
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }

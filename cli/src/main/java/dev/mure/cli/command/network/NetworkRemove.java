@@ -4,10 +4,10 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveNetworkRequest;
 import dev.mure.v1.RemoveNetworkResponse;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,9 +30,9 @@ final class NetworkRemove implements Command {
             try {
                 invocation.client().call(RemoveNetworkRequest.newBuilder()
                         .setRequest(invocation.newRequestId(0)).setNetwork(network).build(),
-                        RemoveNetworkResponse.getDefaultInstance(), ControlClient.STOPPING);
+                        RemoveNetworkResponse.getDefaultInstance(), ControlClient.TASK_STOP_TIME);
                 invocation.out().append(network).append('\n');
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }

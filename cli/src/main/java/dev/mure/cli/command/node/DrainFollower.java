@@ -2,11 +2,11 @@ package dev.mure.cli.command.node;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.RedrawnLines;
+import dev.mure.client.transport.Code;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ExplainRequest;
 import dev.mure.v1.ExplainResponse;
@@ -130,7 +130,7 @@ final class DrainFollower {
                 }
             }
             return lines;
-        } catch (ControlException e) {
+        } catch (ControlApiException e) {
             if (e.code() == Code.UNIMPLEMENTED) {
                 // The manager runs an older version.
                 return List.of();

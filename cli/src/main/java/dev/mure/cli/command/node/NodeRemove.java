@@ -4,9 +4,9 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveNodeRequest;
 import dev.mure.v1.RemoveNodeResponse;
 import dev.mure.v1.VolumeGone;
@@ -44,7 +44,7 @@ final class NodeRemove implements Command {
                 for (VolumeGone volume : removed.getVolumesList()) {
                     invocation.err().append("mure: ").append(describeLostVolume(volume, node, release)).append('\n');
                 }
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND && e.code() != Code.FAILED_PRECONDITION) {
                     throw e;
                 }

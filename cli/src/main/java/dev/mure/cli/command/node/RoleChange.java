@@ -3,9 +3,9 @@ package dev.mure.cli.command.node;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.node.Deadline;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ListNodesRequest;
@@ -50,7 +50,7 @@ record RoleChange(CertificateRole role) implements Command {
         for (String node : invocation.flags().requireArguments("NODE")) {
             try {
                 changeRole(invocation, node);
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND && e.code() != Code.FAILED_PRECONDITION
                         && e.code() != Code.INVALID_ARGUMENT) {
                     throw e;

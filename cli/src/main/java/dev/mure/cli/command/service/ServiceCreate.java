@@ -5,12 +5,12 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
-import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
+import dev.mure.client.transport.Code;
 import dev.mure.docker.RandomName;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -69,8 +69,8 @@ final class ServiceCreate implements Command {
                         .call(request.setRequest(invocation.newRequestId(0))
                                 .setSpec(SpecFlags.forCreate(invocation.flags(), serviceName, invocation.environment()))
                                 .build(), CreateServiceResponse.getDefaultInstance(),
-                                ControlClient.lookingUp(request.getImageChoice()));
-            } catch (ControlException e) {
+                                ControlClient.imageLookupTime(request.getImageChoice()));
+            } catch (ControlApiException e) {
                 if (name != null || e.code() != Code.ALREADY_EXISTS || attempt == MAX_RANDOM_NAME_ATTEMPTS) {
                     throw e;
                 }

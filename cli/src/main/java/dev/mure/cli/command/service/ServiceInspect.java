@@ -6,9 +6,9 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.InspectFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.docker.ServiceDocument;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GetServiceResponse;
@@ -52,7 +52,7 @@ final class ServiceInspect implements Command {
                 } else {
                     documents.add(ServiceDocument.of(service, networks.networks()));
                 }
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }

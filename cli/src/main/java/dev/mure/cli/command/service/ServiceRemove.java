@@ -3,7 +3,7 @@ package dev.mure.cli.command.service;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
@@ -29,7 +29,7 @@ final class ServiceRemove implements Command {
                         .call(RemoveServiceRequest.newBuilder().setRequest(invocation.newRequestId(0))
                                 .setService(service).build(), RemoveServiceResponse.getDefaultInstance());
                 invocation.out().append(service).append('\n');
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }

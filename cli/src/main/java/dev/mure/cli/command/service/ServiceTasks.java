@@ -6,9 +6,9 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.command.tasks.TaskList;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.ListTasksResponse;
 import dev.mure.v1.TaskView;
@@ -38,7 +38,7 @@ final class ServiceTasks implements Command {
                                 ListTasksResponse.getDefaultInstance());
                 StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
                 tasks.addAll(response.getTasksList());
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }

@@ -99,7 +99,7 @@ final class ServiceUpdate implements Command {
                 ? PlanUpdateResponse.newBuilder().setEffect(UpdateServiceResponse.Effect.UNCHANGED).build()
                 : invocation.client().call(PlanUpdateRequest.newBuilder().setUpdate(planned.request()).build(),
                         PlanUpdateResponse.getDefaultInstance(),
-                        ControlClient.lookingUp(planned.request().getImageChoice()));
+                        ControlClient.imageLookupTime(planned.request().getImageChoice()));
         invocation.warn(plan.getWarningsList());
         invocation.out().append(UpdatePlanText.print(service, plan));
         return plan.getBlockersCount() == 0 ? ExitCode.OK : ExitCode.FAILURE;

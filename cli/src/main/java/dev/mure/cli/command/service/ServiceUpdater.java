@@ -1,13 +1,13 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.progress.Convergence;
+import dev.mure.client.transport.Code;
 import dev.mure.node.Deadline;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.GetServiceRequest;
@@ -117,8 +117,8 @@ final class ServiceUpdater {
                 return new UpdateResult(prepared.before(), true, invocation.client()
                         .call(prepared.request().toBuilder().setKeepPaused(keepPaused).build(),
                                 UpdateServiceResponse.getDefaultInstance(),
-                                ControlClient.lookingUp(prepared.request().getImageChoice())));
-            } catch (ControlException e) {
+                                ControlClient.imageLookupTime(prepared.request().getImageChoice())));
+            } catch (ControlApiException e) {
                 if (e.code() != Code.ABORTED || deadline.isExpired()) {
                     throw e;
                 }

@@ -5,8 +5,8 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.service.ImageFlags;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.compose.ComposeProject;
@@ -84,7 +84,7 @@ final class StackDeploy implements Command {
             return flags.isSet("--plan")
                     ? plan(invocation, application, request)
                     : deploy(invocation, application, request);
-        } catch (ControlException e) {
+        } catch (ControlApiException e) {
             throw new CommandException(e.exitCode(), application.withLocation(e.getMessage()));
         }
     }
@@ -116,7 +116,7 @@ final class StackDeploy implements Command {
 
     private static ExitCode plan(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
-                PlanStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
+                PlanStackResponse.getDefaultInstance(), ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.unprintedWarnings(plan.getWarningsList()));
         plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
@@ -125,7 +125,7 @@ final class StackDeploy implements Command {
 
     private static ExitCode deploy(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         DeployStackResponse response = invocation.client().call(request.setRequest(invocation.newRequestId(0)).build(),
-                DeployStackResponse.getDefaultInstance(), ControlClient.lookingUp(ImageChoice.IMAGE_CHOICE_LOOK_UP));
+                DeployStackResponse.getDefaultInstance(), ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.unprintedWarnings(response.getWarningsList()));
         for (StackChange change : response.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {

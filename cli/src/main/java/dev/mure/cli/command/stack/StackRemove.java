@@ -3,9 +3,9 @@ package dev.mure.cli.command.stack;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveStackRequest;
 import dev.mure.v1.RemoveStackResponse;
 import dev.mure.v1.StackChange;
@@ -34,7 +34,7 @@ final class StackRemove implements Command {
                     invocation.out().append(StackText.describeAction(change))
                             .append(change.getEffect() == StackChange.Effect.LEFT ? ": still in use\n" : "\n");
                 }
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
                     throw e;
                 }

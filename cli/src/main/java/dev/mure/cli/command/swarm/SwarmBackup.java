@@ -7,14 +7,19 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.connect.ControlClient;
+import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.MessageStream;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.cli.process.TimeSource;
-import dev.mure.node.Deadline;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RetryBudget;
+import dev.mure.client.transport.RpcException;
+import dev.mure.v1.BackUpClusterRequest;
 import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.BackupHeader;
 import java.io.IOException;
@@ -33,7 +38,6 @@ import picocli.CommandLine.Model.CommandSpec;
 final class SwarmBackup implements Command {
     /** Time after which no new attempt starts. An attempt in progress may continue for as long as it receives data. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     /** A stream that is idle for longer is considered broken. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
@@ -110,21 +114,30 @@ final class SwarmBackup implements Command {
     }
 
     private BackupHeader save(Invocation invocation, Path file, Optional<Passphrase> passphrase) {
-        TimeSource time = invocation.environment().time();
-        Deadline deadline = Deadline.after(RETRY_TIMEOUT, time::nanoTime);
-        for (int attempt = 0;; attempt++) {
-            try (MessageStream<BackUpClusterResponse> stream = invocation.client().streams().backUpCluster(attempt)) {
+        ControlClient client = invocation.client();
+        Retries<Endpoint> retries = client.newRetries(RetryBudget.failFast(RETRY_TIMEOUT));
+        RpcException outOfService = null;
+        while (true) {
+            try (MessageStream<BackUpClusterResponse> stream = client.streams().open(
+                    BackUpClusterRequest.getDefaultInstance(), BackUpClusterResponse.getDefaultInstance(), retries)) {
                 return save(stream, invocation.environment().interrupts(), file, passphrase);
             } catch (IOException e) {
-                if (e.getCause() instanceof ControlException rejection && rejection.inVain()) {
-                    throw rejection;
+                FailureKind kind = FailureKind.of(e);
+                if (kind == FailureKind.OUT_OF_SERVICE && e instanceof RpcException error) {
+                    outOfService = error;
                 }
-                if (deadline.isExpired()) {
-                    throw new CommandException(ExitCode.UNREACHABLE, "no manager at " + invocation.client().addresses()
-                            + " sent the complete state within " + RETRY_TIMEOUT.toSeconds() + " seconds: "
-                            + e.getMessage());
+                if (retries.shouldRetry(kind)) {
+                    continue;
                 }
-                time.sleep(RETRY_DELAY);
+                if (outOfService != null) {
+                    throw new ControlApiException(outOfService);
+                }
+                if (kind == FailureKind.UNREACHABLE) {
+                    throw client.unreachable(String.valueOf(e.getMessage()));
+                }
+                throw new CommandException(ExitCode.UNREACHABLE, "no manager at " + client.addresses()
+                        + " sent the complete state within " + RETRY_TIMEOUT.toSeconds() + " seconds: "
+                        + e.getMessage());
             }
         }
     }

@@ -34,7 +34,7 @@ final class SwarmLeave implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
-        invocation.client().requireOne("swarm leave");
+        invocation.client().requireSingleManager("swarm leave");
         invocation.client().call(LeaveSwarmRequest.newBuilder().setForce(flags.isSet("--force")).build(),
                 LeaveSwarmResponse.getDefaultInstance());
         if (invocation.targetsLocalManager() && services.areConfigured()) {

@@ -34,7 +34,7 @@ final class SwarmUnlock implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         String key = SecretInput.read("Enter unlock key: ", invocation.in()).strip();
-        invocation.client().requireOne("swarm unlock");
+        invocation.client().requireSingleManager("swarm unlock");
         invocation.client().call(UnlockManagerRequest.newBuilder().setUnlockKey(key).build(),
                 UnlockManagerResponse.getDefaultInstance());
         awaitStart(invocation);

@@ -1,14 +1,21 @@
 package dev.mure.cli.command.top;
 
-import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.Endpoint;
 import dev.mure.cli.connect.MessageStream;
+import dev.mure.cli.format.NaturalOrder;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.ClusterSnapshot;
+import dev.mure.client.transport.Code;
+import dev.mure.client.transport.FailureKind;
+import dev.mure.client.transport.Retries;
+import dev.mure.client.transport.RpcException;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
+import dev.mure.v1.WatchClusterRequest;
 import dev.mure.v1.WatchClusterResponse;
 import java.io.EOFException;
 import java.io.IOException;
@@ -23,30 +30,39 @@ final class ClusterWatch implements AutoCloseable {
     /** A manager without a leader for this many messages may be partitioned from managers that have one. */
     private static final int MAX_STALE_MESSAGES = 3;
 
+    static final ClusterSnapshot EMPTY = ClusterSnapshot.empty(NaturalOrder::compare);
+
     private final ControlClient client;
+    private Retries<Endpoint> retries;
     private @Nullable MessageStream<WatchClusterResponse> stream;
-    private WatchedCluster cluster = WatchedCluster.EMPTY;
-    private int attempts;
+    private ClusterSnapshot cluster = EMPTY;
     private int staleMessages;
 
     ClusterWatch(ControlClient client) {
         this.client = client;
+        this.retries = client.newRetries(ControlClient.DEFAULT_BUDGET);
     }
 
     /** Returns the first state, or fails the command if no manager provides it. */
-    WatchedCluster first() {
+    ClusterSnapshot first() {
         // A regular call waits and prints advice as in every other command if no manager is reachable.
         var _ = client.call(GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
                 GetClusterResponse.getDefaultInstance());
+        // Start at the manager that has just responded.
+        retries = client.newRetries(ControlClient.DEFAULT_BUDGET);
         while (true) {
             try {
-                return next();
+                return read();
             } catch (IOException e) {
-                if (attempts >= client.managerCount()) {
-                    throw e.getCause() instanceof CommandException failure
-                            ? failure
-                            : new CommandException(ExitCode.UNREACHABLE,
-                                    "cannot reach a manager at " + client.addresses() + ": " + e.getMessage());
+                // A version that is too old will not change within the timeout.
+                boolean tooOld = e.getCause() instanceof CommandException;
+                if (!retries.shouldRetry(tooOld ? FailureKind.OUT_OF_SERVICE : FailureKind.of(e))) {
+                    if (e.getCause() instanceof CommandException failure) {
+                        throw failure;
+                    }
+                    throw e instanceof RpcException error
+                            ? new ControlApiException(error)
+                            : client.unreachable(String.valueOf(e.getMessage()));
                 }
             }
         }
@@ -57,9 +73,9 @@ final class ClusterWatch implements AutoCloseable {
      *
      * @throws IOException if the manager is lost; the next call tries another. The cause is a {@link CommandException}
      *     if the manager reported a reason
-     * @throws ControlException if trying another manager cannot help
+     * @throws ControlApiException if trying another manager cannot help
      */
-    WatchedCluster next() throws IOException {
+    ClusterSnapshot next() throws IOException {
         if (staleMessages >= MAX_STALE_MESSAGES && client.managerCount() > 1) {
             failOver();
         }
@@ -67,9 +83,18 @@ final class ClusterWatch implements AutoCloseable {
             return read();
         } catch (IOException e) {
             failOver();
+            throw e instanceof RpcException error ? new IOException(new ControlApiException(error)) : e;
+        }
+    }
+
+    private ClusterSnapshot read() throws IOException {
+        try {
+            return readUpdates();
+        } catch (IOException e) {
+            close();
             throw e;
-        } catch (ControlException e) {
-            failOver();
+        } catch (ControlApiException e) {
+            close();
             if (e.code() != Code.UNIMPLEMENTED) {
                 throw e;
             }
@@ -78,11 +103,12 @@ final class ClusterWatch implements AutoCloseable {
         }
     }
 
-    private WatchedCluster read() throws IOException {
+    private ClusterSnapshot readUpdates() throws IOException {
         if (stream == null) {
-            stream = client.streams().watchCluster(attempts);
+            stream = client.streams().open(WatchClusterRequest.getDefaultInstance(),
+                    WatchClusterResponse.getDefaultInstance(), retries);
         }
-        WatchedCluster next = cluster;
+        ClusterSnapshot next = cluster;
         WatchClusterResponse update;
         do {
             update = stream.next(IDLE_TIMEOUT);
@@ -92,16 +118,14 @@ final class ClusterWatch implements AutoCloseable {
             next = next.apply(update);
         } while (update.getMore());
         cluster = next;
-        attempts = 0;
         staleMessages = update.getStale() ? staleMessages + 1 : 0;
         return next;
     }
 
-    /** Switches to the next manager. Attempts are counted from the last manager that opened a stream. */
     private void failOver() {
         close();
         staleMessages = 0;
-        attempts++;
+        retries.restartAtNextManager();
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.Terminal;
 import dev.mure.cli.process.TimeSource;
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.TerminalSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,7 +40,7 @@ final class LiveTop {
     private Optional<DetailPoller> poller = Optional.empty();
     private boolean quit;
 
-    LiveTop(ControlClient client, TimeSource time, FullScreen screen, TerminalSize size, WatchedCluster first) {
+    LiveTop(ControlClient client, TimeSource time, FullScreen screen, TerminalSize size, ClusterSnapshot first) {
         this.client = client;
         this.time = time;
         this.screen = screen;
@@ -88,7 +89,7 @@ final class LiveTop {
     private void follow(ClusterWatch watch) {
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                WatchedCluster cluster = watch.next();
+                ClusterSnapshot cluster = watch.next();
                 postUpdate(old -> old.withUpdate(cluster));
             } catch (IOException e) {
                 String reason = e.getCause() instanceof CommandException failure ? failure.getMessage() : "";

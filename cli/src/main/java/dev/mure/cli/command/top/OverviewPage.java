@@ -2,6 +2,7 @@ package dev.mure.cli.command.top;
 
 import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.cli.command.top.TopPage.Block;
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Group;
@@ -66,7 +67,7 @@ final class OverviewPage {
      * @param filter shows only the entries whose name, stack or image contains it
      */
     static TopPage of(TopSnapshot snapshot, String filter, int width) {
-        WatchedCluster cluster = snapshot.cluster();
+        ClusterSnapshot cluster = snapshot.cluster();
         Map<String, Usage> usage = snapshot.usage().getServicesList().stream()
                 .collect(Collectors.toMap(ServiceUsage::getServiceId, ServiceUsage::getUsage, (first, _) -> first));
         List<Row> rows = new ArrayList<>();

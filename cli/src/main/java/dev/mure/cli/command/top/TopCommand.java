@@ -8,6 +8,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.Terminal;
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.GetUsageRequest;
 import dev.mure.v1.GetUsageResponse;
 import java.time.Duration;
@@ -38,7 +39,7 @@ public final class TopCommand implements Command {
         boolean smartTerminal = environment.screen().isTerminal() && !"dumb".equals(environment.variable("TERM"));
         boolean coloured = smartTerminal && environment.variable("NO_COLOR") == null;
         ClusterWatch watch = new ClusterWatch(invocation.client());
-        WatchedCluster first = watch.first();
+        ClusterSnapshot first = watch.first();
         Optional<Terminal> terminal =
                 smartTerminal && !invocation.flags().isSet("--once") ? Terminal.enterRawMode() : Optional.empty();
         if (terminal.isEmpty()) {
@@ -56,7 +57,7 @@ public final class TopCommand implements Command {
         return ExitCode.OK;
     }
 
-    private static void printOnce(Invocation invocation, WatchedCluster cluster, boolean coloured) {
+    private static void printOnce(Invocation invocation, ClusterSnapshot cluster, boolean coloured) {
         Screen screen = invocation.environment().screen();
         TopSnapshot snapshot = TopSnapshot.of(cluster, Duration.ZERO);
         snapshot = snapshot.with(snapshot.details().withUsage(DetailPoller.tryCall(invocation.client(),

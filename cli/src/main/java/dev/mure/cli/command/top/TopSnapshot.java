@@ -1,5 +1,6 @@
 package dev.mure.cli.command.top;
 
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ExplainResponse;
 import dev.mure.v1.GetUsageResponse;
@@ -9,7 +10,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /** All data known to {@code mure top} at one moment. Times are from a monotonic clock. */
-record TopSnapshot(WatchedCluster cluster, Connection connection, Details details, Duration now) {
+record TopSnapshot(ClusterSnapshot cluster, Connection connection, Details details, Duration now) {
 
     /** Outages shorter than this are not shown, because a failover and an election complete within it. */
     private static final Duration WARNING_DELAY = Duration.ofSeconds(2);
@@ -50,7 +51,7 @@ record TopSnapshot(WatchedCluster cluster, Connection connection, Details detail
     }
 
     /** Creates the first snapshot. Staleness that exists from the start is shown immediately. */
-    static TopSnapshot of(WatchedCluster cluster, Duration now) {
+    static TopSnapshot of(ClusterSnapshot cluster, Duration now) {
         return new TopSnapshot(cluster,
                 new Connection(now, Optional.empty(), "", cluster.staleness().map(_ -> now.minus(WARNING_DELAY))),
                 Details.none(Optional.empty()), now);
@@ -64,7 +65,7 @@ record TopSnapshot(WatchedCluster cluster, Connection connection, Details detail
         return new TopSnapshot(cluster, connection, newDetails, now);
     }
 
-    TopSnapshot withUpdate(WatchedCluster update) {
+    TopSnapshot withUpdate(ClusterSnapshot update) {
         return new TopSnapshot(update,
                 new Connection(now, Optional.empty(), "",
                         update.staleness().map(_ -> connection.staleSince().orElse(now))),

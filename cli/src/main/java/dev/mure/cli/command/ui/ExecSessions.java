@@ -1,10 +1,10 @@
 package dev.mure.cli.command.ui;
 
 import com.google.protobuf.ByteString;
-import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.connect.DuplexStream;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.ExecRequest;
 import dev.mure.v1.StartExec;
 import dev.mure.v1.TaskCommand;
@@ -43,7 +43,7 @@ final class ExecSessions {
             case "start" -> start(id, exchange);
             case "input" -> send(id, TaskInput.newBuilder().setData(ByteString.copyFrom(exchange.body())), exchange);
             case "size" -> send(id, TaskInput.newBuilder().setSize(size(exchange)), exchange);
-            default -> throw new ControlException(Code.UNIMPLEMENTED, "a shell takes start, input and size");
+            default -> throw new ControlApiException(Code.UNIMPLEMENTED, "a shell takes start, input and size");
         }
     }
 
@@ -51,8 +51,8 @@ final class ExecSessions {
         StartExec.Builder start = StartExec.newBuilder().setTarget(parameter(exchange, "task"))
                 .setCommand(TaskCommand.newBuilder().addAllCommand(exchange.parameters("word")).setInput(true)
                         .setTerminal(size(exchange)).addEnv("TERM=xterm"));
-        try (DuplexStream<TaskOutput> stream =
-                client.streams().exec(ExecRequest.newBuilder().setStart(start).build())) {
+        try (DuplexStream<TaskOutput> stream = client.streams()
+                .duplex(ExecRequest.newBuilder().setStart(start).build(), TaskOutput.getDefaultInstance())) {
             sessions.put(id, stream);
             try {
                 exchange.stream(() -> next(stream), stream);
@@ -73,7 +73,7 @@ final class ExecSessions {
                 }
             });
         } catch (IOException e) {
-            throw new ControlException(Code.UNAVAILABLE,
+            throw new ControlApiException(Code.UNAVAILABLE,
                     "the connection to the command was lost, which terminated it: " + e.getMessage());
         }
     }
@@ -81,7 +81,7 @@ final class ExecSessions {
     private void send(String id, TaskInput.Builder input, UiExchange exchange) throws IOException {
         DuplexStream<TaskOutput> stream = sessions.get(id);
         if (stream == null) {
-            throw new ControlException(Code.NOT_FOUND, "the shell has exited");
+            throw new ControlApiException(Code.NOT_FOUND, "the shell has exited");
         }
         stream.send(ExecRequest.newBuilder().setInput(input).build());
         exchange.respond(UiJson.of(_ -> {}));
@@ -95,13 +95,13 @@ final class ExecSessions {
     private static int number(UiExchange exchange, String name) {
         String text = parameter(exchange, name);
         if (!text.matches("[1-9]\\d{0,3}")) {
-            throw new ControlException(Code.INVALID_ARGUMENT, name + ": expected a number from 1 to 9999");
+            throw new ControlApiException(Code.INVALID_ARGUMENT, name + ": expected a number from 1 to 9999");
         }
         return Integer.parseInt(text);
     }
 
     private static String parameter(UiExchange exchange, String name) {
         return exchange.parameters(name).stream().findFirst()
-                .orElseThrow(() -> new ControlException(Code.INVALID_ARGUMENT, name + " is missing"));
+                .orElseThrow(() -> new ControlApiException(Code.INVALID_ARGUMENT, name + " is missing"));
     }
 }

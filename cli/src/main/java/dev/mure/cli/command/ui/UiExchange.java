@@ -3,10 +3,10 @@ package dev.mure.cli.command.ui;
 import com.google.gson.stream.JsonWriter;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -68,7 +68,7 @@ final class UiExchange {
     byte[] body() throws IOException {
         byte[] body = http.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
         if (body.length > MAX_REQUEST_BYTES) {
-            throw new ControlException(Code.INVALID_ARGUMENT, "the request exceeds the limit of 4 MiB");
+            throw new ControlApiException(Code.INVALID_ARGUMENT, "the request exceeds the limit of 4 MiB");
         }
         return body;
     }
@@ -128,7 +128,7 @@ final class UiExchange {
 
     /** Sends the error in the same format as a manager. */
     void fail(CommandException failure) throws IOException {
-        Code code = failure instanceof ControlException rejection
+        Code code = failure instanceof ControlApiException rejection
                 ? rejection.code()
                 : failure.exitCode() == ExitCode.OUTCOME_UNKNOWN ? Code.UNKNOWN : Code.UNAVAILABLE;
         if (streaming) {

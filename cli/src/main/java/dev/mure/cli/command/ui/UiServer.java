@@ -2,10 +2,10 @@ package dev.mure.cli.command.ui;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.mure.cli.connect.Code;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
-import dev.mure.cli.connect.ControlException;
 import dev.mure.cli.process.CommandException;
+import dev.mure.client.transport.Code;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -115,7 +115,7 @@ final class UiServer implements AutoCloseable {
 
     private void route(UiExchange exchange) throws IOException {
         if (!LOOPBACK_HOST.matcher(exchange.header("Host")).matches()) {
-            throw new ControlException(Code.PERMISSION_DENIED, "the web UI is served at 127.0.0.1 and localhost only");
+            throw new ControlApiException(Code.PERMISSION_DENIED, "the web UI is served at 127.0.0.1 and localhost only");
         }
         String path = exchange.path();
         if (exchange.isGet()) {
@@ -126,7 +126,7 @@ final class UiServer implements AutoCloseable {
         boolean isSessionRequest = path.equals("/session");
         if (!constantTimeEquals(presented, key)
                 && !(isSessionRequest && constantTimeEquals(presented, ticket) && !ticketUsed.getAndSet(true))) {
-            throw new ControlException(Code.UNAUTHENTICATED,
+            throw new ControlApiException(Code.UNAUTHENTICATED,
                     "the access key is missing or wrong: open the address that 'mure ui' printed");
         }
         if (isSessionRequest) {
@@ -168,7 +168,7 @@ final class UiServer implements AutoCloseable {
             try (InputStream in =
                     file.matches() ? StaticFiles.class.getResourceAsStream(resource(file.group())) : null) {
                 if (in == null) {
-                    throw new ControlException(Code.NOT_FOUND, "there is no such page");
+                    throw new ControlApiException(Code.NOT_FOUND, "there is no such page");
                 }
                 exchange.respond(200, CONTENT_TYPES.get(file.group(1)) + "; charset=utf-8", in.readAllBytes());
             }

@@ -3,7 +3,7 @@ package dev.mure.cli.command.volume;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ReleaseVolumeRequest;
 import dev.mure.v1.ReleaseVolumeResponse;
@@ -28,7 +28,7 @@ final class VolumeRelease implements Command {
                 invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0))
                         .setName(volume).build(), ReleaseVolumeResponse.getDefaultInstance());
                 invocation.out().append(volume).append('\n');
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }

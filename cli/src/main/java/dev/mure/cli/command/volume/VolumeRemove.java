@@ -4,9 +4,9 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.connect.Code;
-import dev.mure.cli.connect.ControlException;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.RemoveVolumeRequest;
 import dev.mure.v1.RemoveVolumeResponse;
 import picocli.CommandLine.Model.CommandSpec;
@@ -40,7 +40,7 @@ final class VolumeRemove implements Command {
                             .append(String.join(", ", response.getAwaitedNodesList()))
                             .append(" (down), and will be deleted once the node is back\n");
                 }
-            } catch (ControlException e) {
+            } catch (ControlApiException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {
                     throw e;
                 }

@@ -114,8 +114,8 @@ class ExplainCommandTest extends TestWithManager {
                     new FakeTime(), "explain");
             assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
             assertThat(run.err())
-                    .startsWith("mure: the client certificate of " + certificate + " has expired on 2020-01-")
-                    .endsWith(": have another made with 'mure swarm client-certificate' on a manager\n");
+                    .startsWith("mure: the client certificate of " + certificate + " expired on 2020-01-")
+                    .endsWith(": create a new one with 'mure swarm client-certificate' on a manager\n");
         }
     }
 }

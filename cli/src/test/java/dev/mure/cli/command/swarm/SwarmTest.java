@@ -112,7 +112,7 @@ class SwarmTest extends TestWithManager {
     void leavesOnlyAManagerThatIsNamed() {
         CliRun run = mure("--host", manager.address(), "--host", "http://127.0.0.1:1", "swarm", "leave");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
-        assertThat(run.err()).contains("'swarm leave' is about one manager");
+        assertThat(run.err()).contains("'swarm leave' applies to one manager");
         assertThat(manager.requests()).isEmpty();
     }
 }

@@ -2,6 +2,7 @@ package dev.mure.cli.command.top;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.WatchClusterResponse;
 import java.time.Duration;
@@ -71,7 +72,7 @@ final class SampleCluster {
     private SampleCluster() {}
 
     static TopSnapshot sight(WatchClusterResponse... news) {
-        WatchedCluster picture = WatchedCluster.EMPTY.apply(WHOLE);
+        ClusterSnapshot picture = ClusterWatch.EMPTY.apply(WHOLE);
         for (WatchClusterResponse each : news) {
             picture = picture.apply(each);
         }

@@ -2,6 +2,7 @@ package dev.mure.cli.command.top;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.Cells;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.ListTasksResponse;
@@ -242,7 +243,7 @@ class ScreenFrameTest {
 
     @Test
     void soIsALostLeader() {
-        WatchedCluster stale =
+        ClusterSnapshot stale =
                 SampleCluster.sight(
                         SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }"))
                         .cluster();

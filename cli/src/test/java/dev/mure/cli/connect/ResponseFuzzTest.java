@@ -23,22 +23,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever answers at an address, it need not be a manager. */
+/** The server at an address may not be a manager, and may send anything. */
 @Timeout(600)
 @Tag("random")
-class AnswerFuzzTest {
+class ResponseFuzzTest {
 
     @TempDir
     Path directory;
 
-    private final AtomicReference<byte[]> answer = new AtomicReference<>(new byte[0]);
+    private final AtomicReference<byte[]> response = new AtomicReference<>(new byte[0]);
     private StubHttpManager manager;
 
     @BeforeEach
     void open() throws IOException {
         manager = StubHttpManager.onUnixSocket(directory.resolve("s"));
-        StubHttpManager.Answer whatever = (out, _) -> out.write(answer.get());
-        manager.answer("ListServices", whatever).answer("WatchService", whatever);
+        StubHttpManager.Answer fuzzed = (out, _) -> out.write(response.get());
+        manager.answer("ListServices", fuzzed).answer("WatchService", fuzzed);
     }
 
     @AfterEach
@@ -57,27 +57,28 @@ class AnswerFuzzTest {
     }
 
     @Test
-    void answers() throws IOException {
+    void unaryResponses() throws IOException {
         ListServicesResponse services = ListServicesResponse.newBuilder().setIndex(7).build();
-        List<byte[]> good = List.of(recorded(StubHttpManager.ok(services)),
+        List<byte[]> seeds = List.of(recorded(StubHttpManager.ok(services)),
                 recorded(StubHttpManager.okInChunks(services)),
                 recorded(StubHttpManager.error(404, "not_found", "no")), recorded(StubHttpManager.quorumLost("lost")),
                 "SSH-2.0-OpenSSH_9.2\r\n".getBytes(StandardCharsets.US_ASCII));
-        Fuzz.allowing(CommandException.class).fuzzBytes(good, Fuzz.runs() / 10, bytes -> {
-            answer.set(bytes);
+        Fuzz.allowing(CommandException.class).fuzzBytes(seeds, Fuzz.runs() / 10, bytes -> {
+            response.set(bytes);
             client().call(ListServicesRequest.getDefaultInstance(), ListServicesResponse.getDefaultInstance());
         });
     }
 
     @Test
     void streams() throws IOException {
-        List<byte[]> good = List.of(
+        List<byte[]> seeds = List.of(
                 recorded(StubHttpManager.stream(List.of(ServiceProgress.newBuilder().setIndex(7).build()), "{}")),
                 recorded(StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"not_found\",\"message\":\"no\"}}")));
-        Fuzz.allowing(CommandException.class, IOException.class).fuzzBytes(good, Fuzz.runs() / 10, bytes -> {
-            answer.set(bytes);
-            try (MessageStream<ServiceProgress> stream =
-                    client().streams().watchService(WatchServiceRequest.getDefaultInstance(), 0)) {
+        Fuzz.allowing(CommandException.class, IOException.class).fuzzBytes(seeds, Fuzz.runs() / 10, bytes -> {
+            response.set(bytes);
+            ControlClient client = client();
+            try (MessageStream<ServiceProgress> stream = client.streams().open(WatchServiceRequest.getDefaultInstance(),
+                    ServiceProgress.getDefaultInstance(), client.newRetries(ControlClient.DEFAULT_BUDGET))) {
                 ServiceProgress next;
                 do {
                     next = stream.next(Duration.ofSeconds(4));
